@@ -16,10 +16,10 @@ const NEWEST = [
   1, 1, 1, 1, 1,
 ];
 
-let folder: string;
+let directory: string;
 let broker: BrokerServer;
 sharedSetup(async () => {
-  folder = createTempDir();
+  directory = createTempDir();
   const handlers = ALL_HANDLERS.flatMap((handler) => {
     const max = NEWEST[handler.apiKey] ?? -1;
     if (max < handler.versions.min) return [];
@@ -30,12 +30,16 @@ sharedSetup(async () => {
     };
   });
   const properties = new Map(
-    Object.entries({ listeners: 'PLAINTEXT://127.0.0.1:0', 'log.dirs': folder, 'offsets.topic.num.partitions': '1' }),
+    Object.entries({
+      listeners: 'PLAINTEXT://127.0.0.1:0',
+      'log.dirs': directory,
+      'offsets.topic.num.partitions': '1',
+    }),
   );
   broker = await BrokerServer.start({ properties, handlers });
   return async () => {
     await broker.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   };
 });
 
@@ -43,7 +47,7 @@ function run(line: string, stdin = '') {
   const [name = '', ...words] = line.split(' ');
   const address = ['--bootstrap-server', broker.bootstrapServers];
   const argv = name === 'ottla' ? [...words, ...address] : [...address, ...words];
-  return ottla([name, ...argv], { stdin, calledAs: name, env: isolatedInstancesEnv(folder) });
+  return ottla([name, ...argv], { stdin, calledAs: name, env: isolatedInstancesEnv(directory) });
 }
 
 const SESSION = [

@@ -28,10 +28,10 @@ const sourcesOf = (root: string): string => join(root, 'src');
 const compiledOf = (root: string): string => join(root, 'node_modules/.cache/ottla-src');
 const compiledName = (path: string): string => path.replace(/\.ts$/, '.mjs');
 
-/** The paths of the files with this ending below a folder, from that folder. */
-function filesBelow(folder: string, ending: string): string[] {
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith(ending));
+/** The paths of the files with this ending below a directory, from that directory. */
+function filesBelow(directory: string, ending: string): string[] {
+  if (!existsSync(directory)) return [];
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith(ending));
 }
 
 interface Source {

@@ -9,7 +9,7 @@ import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../src/common/configs/topic-confi
 import { repository } from '../support/processes.ts';
 
 /** The code of a running node. The tables of configs and the checks of their values do not count as a use. */
-const FOLDERS = [
+const DIRECTORIES = [
   'server/broker',
   'server/log',
   'server/raft',
@@ -20,10 +20,10 @@ const FOLDERS = [
   'common/security',
   'common/network',
 ];
-const sources = FOLDERS.map((folder) => join(repository, 'src', folder)).flatMap((folder) =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+const sources = DIRECTORIES.map((directory) => join(repository, 'src', directory)).flatMap((directory) =>
+  readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))
-    .map((path) => readFileSync(join(folder, path), 'utf8').replaceAll(/^\s*(?:\/\/|\/?\*).*$/gm, '')),
+    .map((path) => readFileSync(join(directory, path), 'utf8').replaceAll(/^\s*(?:\/\/|\/?\*).*$/gm, '')),
 );
 
 /** The names in a file's strings. A gap in a template is filled with the file's other strings, or with a kind of group. */

@@ -27,8 +27,8 @@ test.each([
 });
 
 test('no document and no message asks a registry for the name ottla, which is not published', () => {
-  const below = (folder: string): string[] =>
-    readdirSync(join(docs, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path));
+  const below = (directory: string): string[] =>
+    readdirSync(join(docs, directory), { recursive: true, encoding: 'utf8' }).map((path) => join(directory, path));
   const offenders = ['../README.md', '../CHANGELOG.md', ...below('.'), ...below('../src')]
     .filter((path) => /\.(?:md|tsx?)$/.test(path))
     .flatMap((path) =>

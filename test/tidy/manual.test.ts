@@ -5,10 +5,10 @@ import { expect, test } from 'vitest';
 import { projectFiles } from '../support/project-files.ts';
 
 const root = join(import.meta.dirname, '../..');
-const below = (folder: string, pattern: RegExp): string[] =>
-  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+const below = (directory: string, pattern: RegExp): string[] =>
+  readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })
     .filter((path) => pattern.test(path))
-    .map((path) => join(folder, path));
+    .map((path) => join(directory, path));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 const PAGES = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', ...below('docs', /\.md$/)];
@@ -57,15 +57,17 @@ test("the table in scripts/reference/variables.ts has all of ottla's variables, 
   expect(namesIn(read('docs/reference/environment-variables.md'))).toEqual(namesIn(product.map(read).join('\n')));
 });
 
-/** Folders that a build or a test run writes. */
+/** Directories that a build or a test run writes. */
 const GENERATED = /^(?:dist|coverage|node_modules|bin\/(?:kafka|zookeeper)-[^/]*)(?:\/|$)/;
-const TOP_FOLDERS = ['src', 'test', 'docs', 'bench', 'scripts', 'bin', '.ci', '.github'];
+const TOP_DIRECTORIES = ['src', 'test', 'docs', 'bench', 'scripts', 'bin', '.ci', '.github'];
 const FILES = projectFiles();
-const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
-/** Entry points of the package, folders of the user's data, media types, and the files that a reader of a guide writes. */
+const SOURCE_DIRECTORIES = new Set(
+  FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])),
+);
+/** Entry points of the package, directories of the user's data, media types, and the files that a reader of a guide writes. */
 const OTHER_NAME = /^(?:(?:ottla|text)\/[\w-]+|orders\.(?:test|spec)\.ts|recipes\.test\.mjs|billing\.mjs)$/;
 
-/** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its folders. */
+/** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its directories. */
 function pathsIn(text: string): string[] {
   const words = Array.from(text.replaceAll(/^```[\s\S]*?^```/gm, '').matchAll(/`([^`]+)`/g)).flatMap(([, code = '']) =>
     code.split(/\s/),
@@ -75,19 +77,19 @@ function pathsIn(text: string): string[] {
     if (!/^[\w.][\w./*-]*$/.test(word) || GENERATED.test(word) || OTHER_NAME.test(word)) return false;
     return (
       /\w\.(?:tsx?|[cm]js|md)$/.test(word) ||
-      (rest.length > 0 && (TOP_FOLDERS.includes(first) || SOURCE_FOLDERS.has(first)))
+      (rest.length > 0 && (TOP_DIRECTORIES.includes(first) || SOURCE_DIRECTORIES.has(first)))
     );
   });
 }
 
-/** True when the path of a file or folder ends with this one. `*`, and a part with a placeholder such as `NN` or `COMMIT`, match any name. */
+/** True when the path of a file or directory ends with this one. `*`, and a part with a placeholder such as `NN` or `COMMIT`, match any name. */
 function isInRepository(path: string): boolean {
   const parts = path.replace(/\/$/, '').split('/');
   const isPlaceholder = (part: string): boolean => /^[A-Z]{2,}(?!.*\.md$)/.test(part);
   const pattern = parts.map((part) =>
     (isPlaceholder(part) ? '*' : part).replaceAll('.', '\\.').replaceAll('*', '[^/]*'),
   );
-  const isFromRoot = TOP_FOLDERS.includes(parts[0] ?? '');
+  const isFromRoot = TOP_DIRECTORIES.includes(parts[0] ?? '');
   const whole = new RegExp(`${isFromRoot ? '^' : '(?:^|/)'}${pattern.join('/')}(?:/|$)`);
   return FILES.some((file) => whole.test(file));
 }

@@ -72,10 +72,10 @@ test.each([/(?<! ) +$/gm, /,\s*/, /^ +$/, /\s+/g, /\s*,/y, /^\d+(?:\.\d*)?$/])('
 );
 
 test('no pattern of src is quadratic; begin a run where it begins in the text, as in /(?<!0)0+$/, or use split and trim', () => {
-  const folder = join(repository, 'src');
-  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => /\.tsx?$/.test(path));
+  const directory = join(repository, 'src');
+  const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) => /\.tsx?$/.test(path));
   const literals = paths.flatMap((path) =>
-    [...readFileSync(join(folder, path), 'utf8').matchAll(LITERAL)].flatMap(([whole, source, flags = '']) =>
+    [...readFileSync(join(directory, path), 'utf8').matchAll(LITERAL)].flatMap(([whole, source, flags = '']) =>
       source === undefined ? [] : { place: `${path}: ${whole}`, source, flags },
     ),
   );

@@ -15,11 +15,11 @@ interface Job {
   readonly steps?: readonly { readonly uses?: string; readonly run?: string; readonly with?: object }[];
 }
 
-const FOLDER = '.github/workflows';
+const DIRECTORY = '.github/workflows';
 const workflowOf = (path: string) => parse(readFileSync(join(repository, path), 'utf8'));
 const jobsOf = (path: string): Record<string, Job> => workflowOf(path).jobs;
-const release = jobsOf(`${FOLDER}/release.yml`);
-const image = jobsOf(`${FOLDER}/image.yml`);
+const release = jobsOf(`${DIRECTORY}/release.yml`);
+const image = jobsOf(`${DIRECTORY}/image.yml`);
 /** Every other job of the release counts as one that publishes. */
 const CHECKS = ['test', 'test-image', 'full', 'build'];
 
@@ -38,27 +38,27 @@ test.each(Object.entries(release).filter(([name]) => !CHECKS.includes(name)))(
 );
 
 test("the release's first call of the image's workflow runs all its tests, and pushes nothing", () => {
-  expect(release['test-image']).toEqual({ uses: `./${FOLDER}/image.yml` });
+  expect(release['test-image']).toEqual({ uses: `./${DIRECTORY}/image.yml` });
   for (const [name, job] of Object.entries(image))
     expect(job.if, name).toMatch(name === 'publish' ? /^inputs\.publish$/ : /^\S+ !inputs\.publish \S+$/);
 });
 
 test('a pull request runs every part of .ci/run, and a release waits for their full run', () => {
-  expect(release['full']).toEqual({ uses: `./${FOLDER}/full.yml` });
-  expect(jobsOf(`${FOLDER}/full.yml`)).toEqual({ full: { uses: `./${FOLDER}/ci.yml`, with: { full: true } } });
-  expect(workflowOf(`${FOLDER}/ci.yml`).on).toHaveProperty('pull_request');
+  expect(release['full']).toEqual({ uses: `./${DIRECTORY}/full.yml` });
+  expect(jobsOf(`${DIRECTORY}/full.yml`)).toEqual({ full: { uses: `./${DIRECTORY}/ci.yml`, with: { full: true } } });
+  expect(workflowOf(`${DIRECTORY}/ci.yml`).on).toHaveProperty('pull_request');
   const [, named = ''] =
     /all_parts < <\(printf \S+ (.*) &&/.exec(readFileSync(join(repository, '.ci/run'), 'utf8')) ?? [];
   const interop = readdirSync(join(repository, 'test/e2e/interop'), { withFileTypes: true }).filter((it) =>
     it.isDirectory(),
   );
-  const parts = jobsOf(`${FOLDER}/ci.yml`)['parts']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
+  const parts = jobsOf(`${DIRECTORY}/ci.yml`)['parts']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
   expect(parts?.sort()).toEqual([...named.split(' '), ...interop.map(({ name }) => name)].sort());
 });
 
 test('each job that builds earlier releases checks out the history', () => {
-  const checkouts = readdirSync(join(repository, FOLDER))
-    .flatMap((file) => Object.values(jobsOf(`${FOLDER}/${file}`)))
+  const checkouts = readdirSync(join(repository, DIRECTORY))
+    .flatMap((file) => Object.values(jobsOf(`${DIRECTORY}/${file}`)))
     .filter(({ steps }) => steps?.some(({ run = '' }) => /\.ci\/run|npm run (?:soak|test:)/.test(run)))
     .map(({ steps }) => steps?.find(({ uses }) => uses?.startsWith('actions/checkout'))?.with);
   expect(checkouts).toMatchObject([{ 'fetch-depth': 0 }, { 'fetch-depth': 0 }]);
@@ -86,8 +86,8 @@ const FIRST_VERSIONS: Record<string, number> = {
   'spring-io/central-publish-action': 0,
 };
 
-test.each(readdirSync(join(repository, FOLDER)))('%s has only actions that the runners can run', (file) => {
-  const steps = Object.values(jobsOf(`${FOLDER}/${file}`)).flatMap((job) => job.steps ?? []);
+test.each(readdirSync(join(repository, DIRECTORY)))('%s has only actions that the runners can run', (file) => {
+  const steps = Object.values(jobsOf(`${DIRECTORY}/${file}`)).flatMap((job) => job.steps ?? []);
   const isRunnable = (action: string): boolean => {
     const [, name = '', major] = /^(.+)@\D*(\d+)/.exec(action) ?? [];
     return Number(major) >= (FIRST_VERSIONS[name] ?? Number.POSITIVE_INFINITY);

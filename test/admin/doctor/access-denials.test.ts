@@ -12,13 +12,13 @@ import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { allow, clientOf, http, SECURED, saslSettingsOf, settingsFile } from '../../support/secured-http.ts';
 
 const servePage = pageServers();
-let folder: string;
+let directory: string;
 let broker: Broker;
 let admin: KafkaClient;
 let warnings: string[];
 
 beforeEach(async () => {
-  folder = createTempDir();
+  directory = createTempDir();
   warnings = [];
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) };
   broker = await startBroker({ page: true, keepAlive: true, config: SECURED, topics: ['orders'], logger });
@@ -30,7 +30,7 @@ beforeEach(async () => {
 afterEach(async () => {
   admin.close();
   await broker.close();
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 const ask = (path: string, options = {}) => http(`https://${broker.bootstrapServers}${path}`, options);
@@ -40,7 +40,7 @@ async function findings(): Promise<Diagnosis['findings']> {
 }
 
 function run(line: string, settings: Record<string, string>, terminal = true) {
-  const args = ['--command-config', settingsFile(folder, settings)];
+  const args = ['--command-config', settingsFile(directory, settings)];
   return ottla(line, { address: broker.bootstrapServers, args, stdin: 'one\n', terminal });
 }
 

@@ -272,10 +272,10 @@ test('a member that is lost again and again is reported', async () => {
 });
 
 test('a member that is alive and does not fetch is reported', async () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const properties = new Map([
     ['listeners', 'PLAINTEXT://localhost:0'],
-    ['log.dirs', folder],
+    ['log.dirs', directory],
     ['group.initial.rebalance.delay.ms', '0'],
   ]);
   const server = await BrokerServer.start({ properties, topics: [{ name: 'orders', partitions: 1 }] });
@@ -303,7 +303,7 @@ test('a member that is alive and does not fetch is reported', async () => {
     await consumer?.disconnect();
     entry.close();
     await server.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 });
 

@@ -25,7 +25,7 @@ import { sharedSetup } from '../../support/shared-setup.ts';
 import { isolatedInstancesEnv } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
-let folder: string;
+let directory: string;
 let broker: Broker;
 let admin: KafkaClient;
 const ports = { open: 0, login: 0, expired: 0, foreign: 0, mutual: 0 };
@@ -33,7 +33,7 @@ const prefixed = (name: string, settings: Record<string, string>) =>
   Object.fromEntries(Object.entries(settings).map(([key, value]) => [`listener.name.${name}.${key}`, value]));
 
 sharedSetup(async () => {
-  folder = createTempDir();
+  directory = createTempDir();
   const names = Object.keys(ports) as (keyof typeof ports)[];
   for (const name of names) ports[name] = await freePort();
   const config = {
@@ -56,7 +56,7 @@ sharedSetup(async () => {
   );
   await alterConsumerGroupOffsets(admin, 'payroll', [{ topic: 'salaries', partition: 0, offset: 0 }]);
   const { nodeId, clusterId, bootstrapServers } = broker;
-  registerNode(isolatedInstancesEnv(folder), {
+  registerNode(isolatedInstancesEnv(directory), {
     nodeId,
     clusterId,
     bootstrapServers,
@@ -68,13 +68,13 @@ sharedSetup(async () => {
   return async () => {
     admin.close();
     await broker.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   };
 });
 
 function run(settings: Record<string, string>, argv: readonly string[] = [], port = broker.port) {
-  const connection = ['--bootstrap-server', `localhost:${port}`, '--command-config', settingsFile(folder, settings)];
-  return ottla(['doctor', ...connection, ...argv], { env: isolatedInstancesEnv(folder) });
+  const connection = ['--bootstrap-server', `localhost:${port}`, '--command-config', settingsFile(directory, settings)];
+  return ottla(['doctor', ...connection, ...argv], { env: isolatedInstancesEnv(directory) });
 }
 
 async function diagnose(user: string, ...argv: string[]): Promise<Diagnosis & { readonly rules: string[] }> {
@@ -152,9 +152,9 @@ describe('a doctor that authenticates', () => {
     ],
   ])('a rejected %s works after the suggested commands, and is then no longer listed', async (client, line, grants) => {
     const connection = ['--bootstrap-server', broker.bootstrapServers, '--command-config'];
-    const argv = [...connection, settingsFile(folder, saslSettingsOf('eve')), ...line.split(' ')];
+    const argv = [...connection, settingsFile(directory, saslSettingsOf('eve')), ...line.split(' ')];
     await ottla(
-      ['console-producer', ...connection, settingsFile(folder, saslSettingsOf('admin')), '--topic', 'orders'],
+      ['console-producer', ...connection, settingsFile(directory, saslSettingsOf('admin')), '--topic', 'orders'],
       {
         stdin: 'one\n',
       },
@@ -179,7 +179,7 @@ describe('a doctor that authenticates', () => {
       '--bootstrap-server',
       broker.bootstrapServers,
       '--command-config',
-      settingsFile(folder, saslSettingsOf('admin')),
+      settingsFile(directory, saslSettingsOf('admin')),
     ];
     expect(
       (await ottla(['acls', 'create', ...connection, ...words.slice(words.indexOf('--allow-principal'))])).code,
@@ -221,7 +221,7 @@ test('ottla ui does not lend credentials to other machines', async () => {
     '--bootstrap-server',
     broker.bootstrapServers,
     '--command-config',
-    settingsFile(folder, saslSettingsOf('admin')),
+    settingsFile(directory, saslSettingsOf('admin')),
   ];
   const { code, stderr } = await ottla(['ui', ...connection, '--host', '0.0.0.0', '--port', '0']);
   expect(code).not.toBe(0);

@@ -109,7 +109,7 @@ describe('in a cluster', () => {
     };
     const inSync = (count: number) =>
       until('the ISR has changed', () => one.view.replica('t', 0)?.isr.length === count);
-    const fileOfTwo = join(nodes.folder, '2', 'ottla-rejected-writes.json');
+    const fileOfTwo = join(nodes.directory, '2', 'ottla-rejected-writes.json');
     return { one, two, start: nodes.start, skip, inSync, warnings, fileOfTwo };
   }
 

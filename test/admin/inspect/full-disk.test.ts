@@ -26,15 +26,15 @@ function impatient(address = ''): Map<string, string> {
 }
 
 test('a broker that has fenced itself is reported as a full disk', async () => {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  const records = failingDisk(join(folder, 't-0'));
-  const room = failingDisk(join(folder, '.room'), records.fileSystem);
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  const records = failingDisk(join(directory, 't-0'));
+  const room = failingDisk(join(directory, '.room'), records.fileSystem);
   let space = { totalBytes: 1e12, usableBytes: 1e12 };
   const environment = { fileSystem: room.fileSystem, diskSpace: () => space };
   const nodes = await startAll([
     { id: 1, roles: 'broker,controller' },
-    { id: 2, roles: 'broker', properties: { 'log.dirs': folder }, environment },
+    { id: 2, roles: 'broker', properties: { 'log.dirs': directory }, environment },
   ]);
   const [address = '', full] = [nodes.get(1)?.bootstrapServers, nodes.get(2)];
   if (full === undefined) throw new Error('no broker 2');

@@ -175,9 +175,9 @@ async function groupState(admin: Admin, groupId: string): Promise<State> {
 export function testClusters(): () => Promise<TestCluster> {
   const { plan } = clusters();
   return async () => {
-    const folder = createTempDir();
-    onTestFinished(() => removeTempDir(folder));
-    const disk = failingDisk(join(folder, 'data'));
+    const directory = createTempDir();
+    onTestFinished(() => removeTempDir(directory));
+    const disk = failingDisk(join(directory, 'data'));
     const properties = {
       'controlled.shutdown.enable': 'false',
       'group.initial.rebalance.delay.ms': '0',
@@ -188,7 +188,11 @@ export function testClusters(): () => Promise<TestCluster> {
     const nodes: TestNode[] = [1, 2, 3].map((id) => ({
       ...{ id, roles: 'broker,controller', properties },
       ...(id === 3 && {
-        properties: { ...properties, 'log.dirs': join(folder, 'data'), 'metadata.log.dir': join(folder, 'metadata') },
+        properties: {
+          ...properties,
+          'log.dirs': join(directory, 'data'),
+          'metadata.log.dir': join(directory, 'metadata'),
+        },
         environment: { fileSystem: disk.fileSystem, connector: lateConnector },
       }),
     }));

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { tool as clientMetrics } from '../../../src/cli/kafka/client-metrics/command.ts';
 import { tool as consumerGroups } from '../../../src/cli/kafka/consumer-groups/command.ts';
 import { tool as groups } from '../../../src/cli/kafka/groups/command.ts';
-import { temporaryFolder } from '../../server/log/harness.ts';
+import { temporaryDirectory } from '../../server/log/harness.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { runTool, TestIo, type ToolResult } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
@@ -29,7 +29,7 @@ test.each([
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  const file = join(temporaryFolder(), 'client.properties');
+  const file = join(temporaryDirectory(), 'client.properties');
   writeFileSync(file, `default.api.timeout.ms=${LIMIT_MS}\nrequest.timeout.ms=${LIMIT_MS}\n`);
   const argv = ['--bootstrap-server', `127.0.0.1:${port}`, '--command-config', file, action];
   const clock = new ManualClock();

@@ -29,9 +29,9 @@ async function runLine(line: string, options: CapturedOptions) {
 
 describe('a broker with --user, --tls and --acls', () => {
   let broker: Broker;
-  let folder: string;
+  let directory: string;
   sharedSetup(async () => {
-    folder = createTempDir();
+    directory = createTempDir();
     broker = await startBroker({
       users: { admin: 'secret', weak: 'secret', billing: 'secret', writer: 'secret' },
       tls: true,
@@ -46,13 +46,16 @@ describe('a broker with --user, --tls and --acls', () => {
     await broker.produce('payroll', [{ value: Buffer.from([0, 0, 0, 0, 1, 2]) }]);
     return async () => {
       await broker.close();
-      removeTempDir(folder);
+      removeTempDir(directory);
     };
   });
 
   /** `@` stands for the address. */
   function run(user: string, line: string, options: CapturedOptions = {}) {
-    const env = { OTTLA_COMMAND_CONFIG: settingsFile(folder, broker.clientOptions(user).properties), ...options.env };
+    const env = {
+      OTTLA_COMMAND_CONFIG: settingsFile(directory, broker.clientOptions(user).properties),
+      ...options.env,
+    };
     return runLine(line.replace('@', `--bootstrap-server ${broker.bootstrapServers}`), { ...options, env });
   }
 
@@ -129,9 +132,9 @@ describe('a broker with --user, --tls and --acls', () => {
   });
 
   test("the advice names the local broker's file of settings", async () => {
-    const commandConfig = settingsFile(folder, broker.clientOptions('admin').properties);
+    const commandConfig = settingsFile(directory, broker.clientOptions('admin').properties);
     const { nodeId, clusterId, bootstrapServers } = broker;
-    const env = isolatedInstancesEnv(folder);
+    const env = isolatedInstancesEnv(directory);
     registerNode(env, { nodeId, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0, commandConfig });
     for (const command of ['kafka-topics --list', 'topics', 'consume orders', 'produce orders', 'doctor']) {
       const { text } = await runLine(`${command} --bootstrap-server localhost:${broker.port}`, { env, columns: 300 });
@@ -143,7 +146,7 @@ describe('a broker with --user, --tls and --acls', () => {
 
   test('the settings that are printed for a new token work', async () => {
     const { stdout } = await run('admin', 'kafka-delegation-tokens @ --create --max-life-time-period -1');
-    const file = join(folder, 'token.properties');
+    const file = join(directory, 'token.properties');
     writeFileSync(file, stdout.slice(stdout.indexOf('security.protocol=')));
     const listed = await run('admin', `kafka-topics @ --list --command-config ${file}`);
     expect(listed.text).toContain('orders');
@@ -151,7 +154,7 @@ describe('a broker with --user, --tls and --acls', () => {
 
   test('kafka-producer-perf-test takes OTTLA_BOOTSTRAP_SERVERS when its file has no address', async () => {
     const { 'bootstrap.servers': _, ...settings } = broker.clientOptions('admin').properties;
-    const options = `--num-records 1 --record-size 1 --throughput -1 --command-config ${settingsFile(folder, settings)}`;
+    const options = `--num-records 1 --record-size 1 --throughput -1 --command-config ${settingsFile(directory, settings)}`;
     const env = { OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers };
     const { stdout } = await runLine(`kafka-producer-perf-test --topic orders ${options}`, { env, terminal: false });
     expect(stdout).toContain('1 records sent');
@@ -200,8 +203,8 @@ describe('a broker with client certificates', () => {
 });
 
 test('a port that serves only HTTP is recognised at the first attempt', async () => {
-  const folder = createTempDir();
-  const properties = new Map(Object.entries({ 'log.dirs': folder, listeners: 'PLAINTEXT://localhost:0' }));
+  const directory = createTempDir();
+  const properties = new Map(Object.entries({ 'log.dirs': directory, listeners: 'PLAINTEXT://localhost:0' }));
   const broker = await BrokerServer.start({ properties });
   let connections = 0;
   const registry = createServer({ pauseOnConnect: true }, (socket) => {
@@ -216,6 +219,6 @@ test('a port that serves only HTTP is recognised at the first attempt', async ()
   } finally {
     registry.close();
     await broker.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 });

@@ -14,18 +14,18 @@ import { until } from '../../support/wait.ts';
 import { wordsOf } from '../../support/words.ts';
 
 const KAFKA_TEXTS = /Call\(callName=|node assignment|Expiring \d+ record|not present in metadata|Timeout expired after/;
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
-writeFileSync(join(folder, 'seed.yaml'), 'topics: [orders]\n');
-writeFileSync(join(folder, 'plan.csv'), 'orders,0,0\nordres,0,0\n');
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
+writeFileSync(join(directory, 'seed.yaml'), 'topics: [orders]\n');
+writeFileSync(join(directory, 'plan.csv'), 'orders,0,0\nordres,0,0\n');
 // Fault rules pass over the usual client ids of some commands.
 const limitsOf = (limitMs: number): string[] =>
   ['default.api.timeout.ms', 'delivery.timeout.ms', 'max.block.ms'].map((name) => `${name}=${limitMs}`);
 writeFileSync(
-  join(folder, 'client.properties'),
+  join(directory, 'client.properties'),
   ['client.id=app', 'request.timeout.ms=1500', ...limitsOf(2000)].join('\n'),
 );
-writeFileSync(join(folder, 'patient.properties'), ['client.id=app', ...limitsOf(600_000)].join('\n'));
+writeFileSync(join(directory, 'patient.properties'), ['client.id=app', ...limitsOf(600_000)].join('\n'));
 
 const LINES: Readonly<Record<string, readonly string[]>> = {
   ready: ['--topic orders'],
@@ -52,8 +52,14 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
 function start(address: string, line: string, { isWatched = false, file = 'client.properties' } = {}) {
   const argv = [...wordsOf(line.trim()), '--bootstrap-server', address, '--command-config', file];
   const terminal = { stdin: false, stdout: isWatched, stderr: isWatched };
-  const env = { TMPDIR: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-  const command = ottla(['ottla', ...argv], { stdin: 'a\n', env, terminal, cwd: folder, calledAs: `ottla ${argv[0]}` });
+  const env = { TMPDIR: directory, XDG_DATA_HOME: directory, XDG_CONFIG_HOME: directory };
+  const command = ottla(['ottla', ...argv], {
+    stdin: 'a\n',
+    env,
+    terminal,
+    cwd: directory,
+    calledAs: `ottla ${argv[0]}`,
+  });
   const text = () => command.io.stdout.text + command.io.stderr.text;
   return Object.assign(command, { line, text, code: command.then(({ code }) => code) });
 }
@@ -137,7 +143,7 @@ test.concurrent('an error response that is retried is named once during the wait
 
 test("a misspelled topic in a plan of kafka-consumer-groups fails with Kafka's text, or with a suggestion", async () => {
   await using broker = await startBroker({ topics: ['orders'] });
-  const line = `kafka-consumer-groups --group g --reset-offsets --from-file ${join(folder, 'plan.csv')} --dry-run`;
+  const line = `kafka-consumer-groups --group g --reset-offsets --from-file ${join(directory, 'plan.csv')} --dry-run`;
   const [piped, watched] = [false, true].map((isWatched) => start(broker.bootstrapServers, line, { isWatched }));
   await Promise.all([piped?.code, watched?.code]);
   expect(piped?.io.stdout.text).toContain(

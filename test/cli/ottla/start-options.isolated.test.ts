@@ -39,11 +39,11 @@ vi.mock('../../../src/common/base/system/processes/signals.ts', async (original)
   stopWithParent: vi.fn(),
 }));
 
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const rootDir = createTempDir();
+afterAll(() => removeTempDir(rootDir));
 function file(name: string, text: string): string {
-  writeFileSync(join(folder, name), text);
-  return join(folder, name);
+  writeFileSync(join(rootDir, name), text);
+  return join(rootDir, name);
 }
 const PORT = await freePort();
 const COMPOSE_FILE = file(
@@ -72,7 +72,7 @@ const SAMPLES: Record<ValueType, readonly [unknown, string?]> = {
   logger: [{ ...silentLogger, debug: () => {} }],
   callback: [() => 'sample'],
 };
-const DATA_DIR = join(folder, 'sample');
+const DATA_DIR = join(rootDir, 'sample');
 const CONFIG_FILE = file('server.properties', 'num.partitions=7');
 const OWN_SAMPLES: Partial<Record<StartOptionName, readonly [unknown, string]>> = {
   dataDir: [DATA_DIR, DATA_DIR],
@@ -109,14 +109,14 @@ async function run(starter: StartEntryPoint, { object, words }: Given, stored: s
     exec: [...words, ...(words.includes('--until-stdin-ends') ? [] : ['--', 'true'])],
     compose: ['-f', COMPOSE_FILE, '--data-dir', stored, 'up', '-d', ...words],
   }[starter];
-  return (await runCaptured(COMMANDS[starter], line, { env: { HOME: folder, LOCALAPPDATA: folder } })).stderr;
+  return (await runCaptured(COMMANDS[starter], line, { env: { HOME: rootDir, LOCALAPPDATA: rootDir } })).stderr;
 }
 
 /** Runs a start up to its first node. Returns all that the node would get, without the parts that are random. */
 async function firstNodeOf(
   starter: StartEntryPoint,
   given: Given,
-  stored = join(folder, `run-${runCount++}`),
+  stored = join(rootDir, `run-${runCount++}`),
 ): Promise<string> {
   const seen: unknown[] = [];
   vi.mocked(stopWithParent).mockImplementation(() => void seen.push('stops with its parent'));
@@ -167,8 +167,8 @@ const UNDOING: Partial<Record<StartEntryPoint, StartOptionName[]>> = {
 const BESIDE: Partial<Record<StartOptionName, Given>> = {
   acls: { object: { users: { alice: 'secret' } }, words: ['--user', 'alice:secret'] },
   registryHost: { object: {}, words: ['--schema-registry'] },
-  ephemeral: { object: { dataDir: join(folder, 'kept') }, words: [] },
-  allowControl: { object: { dataDir: join(folder, 'allowed') }, words: [] },
+  ephemeral: { object: { dataDir: join(rootDir, 'kept') }, words: [] },
+  allowControl: { object: { dataDir: join(rootDir, 'allowed') }, words: [] },
 };
 
 describe.each(STARTERS)('%s', (starter) => {
@@ -192,7 +192,7 @@ describe.each(STARTERS)('%s', (starter) => {
     for (const [name, option] of START_OPTIONS.filter(([, { acceptedBy }]) => !acceptedBy.includes(starter))) {
       // All verbs of these two commands have a --data-dir.
       if (isCommand(starter) && (option.flag === '' || (name === 'dataDir' && starter !== 'exec'))) continue;
-      expect(await run(starter, sampleOf(name, option), folder)).toContain(
+      expect(await run(starter, sampleOf(name, option), rootDir)).toContain(
         isCommand(starter) ? `unknown option ${flagOf(option)}.` : `${starter} takes no option "${name}"`,
       );
     }
@@ -210,7 +210,7 @@ test.each(['serve', 'cluster', 'compose'] as const)('%s gives each flag with --n
 
 /** Stores a cluster of one broker that has a user and no page. */
 async function storedCluster(): Promise<string> {
-  const directory = join(folder, `run-${runCount++}`);
+  const directory = join(rootDir, `run-${runCount++}`);
   const plan = { brokers: 1, port: 0, page: false, security: { users: [{ name: 'alice', password: 'secret' }] } };
   const command = { program: 'none', args: [] };
   await Cluster.create(directory, plan, {
@@ -248,7 +248,7 @@ test('ottla cluster start NODE refuses each start option, or says that it has no
   for (const [name, option] of optionsAcceptedBy('cluster')) {
     const off = option.negatedHelp?.cluster === undefined ? [] : [[flagOf(option).replace('--', '--no-')]];
     for (const words of [sampleOf(name, option).words, ...off]) {
-      const { stderr } = await runCaptured(cluster, ['start', '1', '--data-dir', folder, ...words]);
+      const { stderr } = await runCaptured(cluster, ['start', '1', '--data-dir', rootDir, ...words]);
       expect(stderr).toMatch(
         new RegExp(
           `applies to the whole cluster\\. Leave out|^WARNING: ${words[0]} has no effect on one node.*\\n.*no cluster in`,

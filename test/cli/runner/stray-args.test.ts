@@ -1,4 +1,4 @@
-/** Goal: a command line with a word that was not read as meant acts on no default broker or folder, and a person learns which word. */
+/** Goal: a command line with a word that was not read as meant acts on no default broker or directory, and a person learns which word. */
 import { describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { loadTool, toolNames } from '../../support/commands.ts';

@@ -21,10 +21,10 @@ const onOption = (given: Given, ...uses: ClientUse[]) => settingWarnings([layer(
 
 /** The names that the code of a client asks its settings for. */
 function namesRead(): Set<string> {
-  const folders = ['client', 'common/network/sasl', 'common/network/tls', 'common/security/key-stores'];
-  const paths = folders.flatMap((folder) =>
-    readdirSync(join(repository, 'src', folder), { recursive: true, encoding: 'utf8' }).map((path) =>
-      join(folder, path),
+  const directories = ['client', 'common/network/sasl', 'common/network/tls', 'common/security/key-stores'];
+  const paths = directories.flatMap((directory) =>
+    readdirSync(join(repository, 'src', directory), { recursive: true, encoding: 'utf8' }).map((path) =>
+      join(directory, path),
     ),
   );
   const code = [...paths, 'cli/kafka/console-consumer/command.ts']

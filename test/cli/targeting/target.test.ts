@@ -352,10 +352,10 @@ describe('kafka-topics with a subcommand', () => {
 });
 
 test('no command but the target reads the variables that name a Kafka', () => {
-  const folder = join(repository, 'src/cli');
-  const readers = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  const directory = join(repository, 'src/cli');
+  const readers = readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))
-    .filter((path) => /env\['OTTLA_(?:BOOTSTRAP_SERVERS|PROFILE)'\]/.test(readFileSync(join(folder, path), 'utf8')));
+    .filter((path) => /env\['OTTLA_(?:BOOTSTRAP_SERVERS|PROFILE)'\]/.test(readFileSync(join(directory, path), 'utf8')));
   expect(readers.map((path) => path.replaceAll('\\', '/')).sort()).toEqual([
     'kafka/runner/tool-target.ts',
     'targeting/target.ts',

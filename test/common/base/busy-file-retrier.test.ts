@@ -31,18 +31,18 @@ test.each(['EPERM', 'EBUSY'])('%s is tried again until the file is free', (code)
 });
 
 test('the disk tries each kind of rename and removal again', () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   onTestFinished(() => {
     vi.restoreAllMocks();
     syncBuiltinESMExports();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
-  const [from, to] = [join(folder, 'from'), join(folder, 'to')];
+  const [from, to] = [join(directory, 'from'), join(directory, 'to')];
   const changes = [
     ['renameSync', () => nodeFileSystem.writeFileAtomically(from, 'text')],
     ['renameSync', () => nodeFileSystem.rename(from, to)],
     ['unlinkSync', () => nodeFileSystem.remove(to)],
-    ['rmdirSync', () => nodeFileSystem.removeDirectory(folder)],
+    ['rmdirSync', () => nodeFileSystem.removeDirectory(directory)],
   ] as const;
   for (const [call, change] of changes) {
     const spy = vi.spyOn(fs, call).mockImplementationOnce(() => {
@@ -53,7 +53,7 @@ test('the disk tries each kind of rename and removal again', () => {
     expect(spy).toHaveBeenCalledTimes(2);
     spy.mockRestore();
   }
-  expect(fs.existsSync(folder)).toBe(false);
+  expect(fs.existsSync(directory)).toBe(false);
 });
 
 test('other errors are thrown at once', () => {

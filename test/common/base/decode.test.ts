@@ -101,7 +101,7 @@ describe('reading a file', () => {
     expect(() => readTextFile('/dev/zero', { maxBytes: 100_000 })).toThrow('larger than the limit of 100000 bytes');
   });
 
-  it('names a missing file and a folder', () => {
+  it('names a missing file and a directory', () => {
     expect(() => readTextFile('none', { cwd })).toThrow('none does not exist');
     expect(() => readTextFile('.', { cwd, name: 'The key' })).toThrow('The key is a directory, not a file');
   });

@@ -7,9 +7,9 @@ import { createTempDir, removeTempDir } from '../../support/processes.ts';
 test('under Deno the native module is not loaded, because it ends the process there', () => {
   Object.defineProperty(process.versions, 'deno', { value: '2.9.0', configurable: true });
   onTestFinished(() => void Reflect.deleteProperty(process.versions, 'deno'));
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  const path = join(folder, '.lock');
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  const path = join(directory, '.lock');
   const taken = lockFile(path);
   onTestFinished(() => taken.release());
   expect(taken.unenforcedReason).toBe('Deno cannot load the module for file locks');

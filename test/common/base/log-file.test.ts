@@ -5,21 +5,21 @@ import { afterAll, expect, test } from 'vitest';
 import { LogReader, MAX_LOG_BYTES, openLog, rotateLogIfFull } from '../../../src/common/base/system/files/log-file.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 
 test('a start cuts the large log of an earlier release', () => {
-  const path = join(folder, 'large.log');
+  const path = join(directory, 'large.log');
   appendFileSync(path, Buffer.alloc(3 * MAX_LOG_BYTES, '\n'));
   closeSync(openLog(path));
-  const sizes = readdirSync(folder).flatMap((name) =>
-    name.startsWith('large') ? statSync(join(folder, name)).size : [],
+  const sizes = readdirSync(directory).flatMap((name) =>
+    name.startsWith('large') ? statSync(join(directory, name)).size : [],
   );
   expect(sizes).toEqual([0, 2 * MAX_LOG_BYTES]);
 });
 
 test('a reader loses no line and no character when the log is emptied', () => {
-  const path = join(folder, 'small.log');
+  const path = join(directory, 'small.log');
   const reader = new LogReader(path);
   const bytes = Buffer.from('first line\nsecond é\n');
   appendFileSync(path, bytes.subarray(0, -2));

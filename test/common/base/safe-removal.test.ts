@@ -16,18 +16,18 @@ import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { withSlashes } from '../../support/system.ts';
 
 let root: string;
-let folder: string;
+let directory: string;
 beforeEach(() => {
   root = createTempDir();
-  folder = join(root, 'data');
+  directory = join(root, 'data');
 });
 afterEach(() => removeTempDir(root));
 
 function write(...names: string[]): void {
   for (const name of names) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
     const isCheckpoint = name === 'replication-offset-checkpoint';
-    writeFileSync(join(folder, name), isCheckpoint ? '0\n2\na-topic 0 17\na-topic 2 0\n' : name);
+    writeFileSync(join(directory, name), isCheckpoint ? '0\n2\na-topic 0 17\na-topic 2 0\n' : name);
   }
 }
 
@@ -58,9 +58,9 @@ const OWN = [
 describe('a data dir', () => {
   test('is removed completely when it has only files of a broker', () => {
     write(...OWN);
-    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+    expect(removeDataDir(nodeFileSystem, directory)).toEqual([]);
     expect(readdirSync(root)).toEqual([]);
-    expect(removeDataDir(nodeFileSystem, folder)).toEqual([]);
+    expect(removeDataDir(nodeFileSystem, directory)).toEqual([]);
   });
 
   test.each([
@@ -73,11 +73,11 @@ describe('a data dir', () => {
     'a-topic-0/leader-epoch-checkpoint.next',
   ])('keeps %s, which only resembles a temporary file of a broker', (name) => {
     write(...OWN, name);
-    expect(removeDataDir(nodeFileSystem, folder).map(withSlashes)).toEqual([name]);
-    expect(existsSync(join(folder, name))).toBe(true);
+    expect(removeDataDir(nodeFileSystem, directory).map(withSlashes)).toEqual([name]);
+    expect(existsSync(join(directory, name))).toBe(true);
   });
 
-  test('is kept with every file whose name or folder is not that of a broker file', () => {
+  test('is kept with every file whose name or directory is not that of a broker file', () => {
     const others = [
       '0-notes.txt',
       'a-topic-0/notes.txt',
@@ -87,8 +87,8 @@ describe('a data dir', () => {
       'src/meta.properties',
     ];
     write(...OWN, ...others);
-    mkdirSync(join(folder, 'replication-offset-checkpoint.d'));
-    const kept = removeDataDir(nodeFileSystem, folder);
+    mkdirSync(join(directory, 'replication-offset-checkpoint.d'));
+    const kept = removeDataDir(nodeFileSystem, directory);
     expect(kept.map(withSlashes)).toEqual([
       '0-notes.txt',
       'a-topic-0/notes.txt',
@@ -97,10 +97,10 @@ describe('a data dir', () => {
       'src',
       'src-2',
     ]);
-    for (const name of others) expect(existsSync(join(folder, name)), name).toBe(true);
-    expect(readdirSync(folder)).toHaveLength(6);
-    expect(remainingFilesMessage(folder, kept)).toBe(
-      `${folder} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
+    for (const name of others) expect(existsSync(join(directory, name)), name).toBe(true);
+    expect(readdirSync(directory)).toHaveLength(6);
+    expect(remainingFilesMessage(directory, kept)).toBe(
+      `${directory} was kept because it also has other files: 0-notes.txt, ${join('a-topic-0/notes.txt')}, backup-1, ` +
         'replication-offset-checkpoint.d, src and 1 more',
     );
   });
@@ -110,54 +110,54 @@ describe('a data dir', () => {
     const elsewhere = join(root, 'big-disk');
     mkdirSync(elsewhere);
     writeFileSync(join(elsewhere, `${SEGMENT}.log`), '');
-    symlinkSync(elsewhere, join(folder, 'a-topic-0'));
-    symlinkSync(join(root, 'nowhere'), join(folder, 'a-topic-1'));
-    symlinkSync(elsewhere, join(folder, 'mine'));
-    expect(removeDataDir(nodeFileSystem, folder)).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
-    expect(readdirSync(folder).sort()).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
+    symlinkSync(elsewhere, join(directory, 'a-topic-0'));
+    symlinkSync(join(root, 'nowhere'), join(directory, 'a-topic-1'));
+    symlinkSync(elsewhere, join(directory, 'mine'));
+    expect(removeDataDir(nodeFileSystem, directory)).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
+    expect(readdirSync(directory).sort()).toEqual(['a-topic-0', 'a-topic-1', 'mine']);
     expect(readdirSync(elsewhere)).toEqual([`${SEGMENT}.log`]);
   });
 
   test.each(['with', 'without'])("of a broker keeps the user's copies of partitions, %s checkpoints", async (kind) => {
     const runBroker = async () =>
-      (await startBroker({ dataDir: folder, topics: [{ name: 'orders', partitions: 2 }] })).close();
-    const copy = (name: string) => cpSync(join(folder, 'orders-0'), join(folder, name), { recursive: true });
+      (await startBroker({ dataDir: directory, topics: [{ name: 'orders', partitions: 2 }] })).close();
+    const copy = (name: string) => cpSync(join(directory, 'orders-0'), join(directory, name), { recursive: true });
     await runBroker();
     // A start renames this copy, because it is no partition of the broker.
     copy('earlier-1');
     await runBroker();
-    const [stray = ''] = readdirSync(folder).filter((name) => name.endsWith('-stray'));
+    const [stray = ''] = readdirSync(directory).filter((name) => name.endsWith('-stray'));
     for (const name of ['backup-2026-12-30', 'orders-2026']) copy(name);
-    mkdirSync(join(folder, 'ticket-4711'));
+    mkdirSync(join(directory, 'ticket-4711'));
     write('orders-1/notes.txt');
     // A killed broker may have written no checkpoint yet.
-    for (const name of readdirSync(folder))
-      if (kind === 'without' && name.endsWith('-offset-checkpoint')) rmSync(join(folder, name));
+    for (const name of readdirSync(directory))
+      if (kind === 'without' && name.endsWith('-offset-checkpoint')) rmSync(join(directory, name));
     const kept = ['backup-2026-12-30', stray, 'orders-1/notes.txt', 'orders-2026', 'ticket-4711'];
-    expect(removeDataDir(nodeFileSystem, folder).map(withSlashes)).toEqual(kept);
-    expect(readdirSync(join(folder, 'orders-1'))).toEqual(['notes.txt']);
+    expect(removeDataDir(nodeFileSystem, directory).map(withSlashes)).toEqual(kept);
+    expect(readdirSync(join(directory, 'orders-1'))).toEqual(['notes.txt']);
     for (const name of ['backup-2026-12-30', stray])
-      expect(readdirSync(join(folder, name))).toContain('partition.metadata');
+      expect(readdirSync(join(directory, name))).toContain('partition.metadata');
   });
 
   test('is not touched while it is in use', () => {
     write(...OWN);
-    const lock = nodeFileSystem.lock(join(folder, '.lock'));
-    expect(() => removeDataDir(nodeFileSystem, folder)).toThrowError(FileInUseError);
-    expect(readdirSync(folder, { recursive: true }).length).toBeGreaterThan(OWN.length);
+    const lock = nodeFileSystem.lock(join(directory, '.lock'));
+    expect(() => removeDataDir(nodeFileSystem, directory)).toThrowError(FileInUseError);
+    expect(readdirSync(directory, { recursive: true }).length).toBeGreaterThan(OWN.length);
     lock.release();
-    removeDataDir(nodeFileSystem, folder);
-    expect(existsSync(folder)).toBe(false);
+    removeDataDir(nodeFileSystem, directory);
+    expect(existsSync(directory)).toBe(false);
   });
 
   test('counts as new after an interrupted removal: meta.properties is removed before the topic logs', () => {
     write(...OWN);
     const removed: string[] = [];
     const remove = (path: string): void => {
-      removed.push(withSlashes(path.slice(folder.length + 1)));
+      removed.push(withSlashes(path.slice(directory.length + 1)));
       nodeFileSystem.remove(path);
     };
-    removeOwnFiles({ ...nodeFileSystem, remove }, folder, DATA_DIR_FILES);
+    removeOwnFiles({ ...nodeFileSystem, remove }, directory, DATA_DIR_FILES);
     const identity = removed.indexOf('meta.properties');
     expect(removed.slice(0, identity).every((path) => path.startsWith('__cluster_metadata-0/'))).toBe(true);
     expect(removed.slice(identity).some((path) => path.startsWith('__cluster_metadata-0/'))).toBe(false);
@@ -168,28 +168,28 @@ describe.each(['.DS_Store', '._.DS_Store', 'Thumbs.db', 'desktop.ini', 'Desktop.
   "a file manager's %s",
   (name) => {
     test.each([
-      ['with the lock', () => removeDataDir(nodeFileSystem, folder)],
-      ['without the lock', () => removeOwnFiles(nodeFileSystem, folder, DATA_DIR_FILES)],
+      ['with the lock', () => removeDataDir(nodeFileSystem, directory)],
+      ['without the lock', () => removeOwnFiles(nodeFileSystem, directory, DATA_DIR_FILES)],
     ])('does not keep a directory that is removed %s', (_, remove) => {
       write(...OWN, name, `a-topic-0/${name}`);
       expect(remove()).toEqual([]);
-      expect(existsSync(folder)).toBe(false);
+      expect(existsSync(directory)).toBe(false);
     });
 
     test("stays beside the user's files, and is not reported", () => {
       write(...OWN, name, 'notes.txt');
-      expect(removeDataDir(nodeFileSystem, folder)).toEqual(['notes.txt']);
-      expect(readdirSync(folder).sort()).toEqual([name, 'notes.txt'].sort());
+      expect(removeDataDir(nodeFileSystem, directory)).toEqual(['notes.txt']);
+      expect(readdirSync(directory).sort()).toEqual([name, 'notes.txt'].sort());
     });
 
     test('is not confused with a directory of that name', () => {
       write(...OWN, `${name}/notes.txt`);
-      expect(removeDataDir(nodeFileSystem, folder)).toEqual([name]);
+      expect(removeDataDir(nodeFileSystem, directory)).toEqual([name]);
     });
 
     test('does not hide an empty partition', () => {
       write(`a-topic-0/${name}`);
-      expect(isPartitionDirectory(nodeFileSystem, join(folder, 'a-topic-0'))).toBe(true);
+      expect(isPartitionDirectory(nodeFileSystem, join(directory, 'a-topic-0'))).toBe(true);
     });
   },
 );

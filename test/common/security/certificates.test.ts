@@ -1,4 +1,4 @@
-/** Goal: ottla's own certificates are accepted by TLS, and a folder keeps them for as long as they fit. */
+/** Goal: ottla's own certificates are accepted by TLS, and a directory keeps them for as long as they fit. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { IS_WINDOWS } from '../../support/system.ts';
 
 const now = { nowMs: Date.now(), random: systemRandom };
 
-function newFolder() {
+function newDirectory() {
   const directory = mkdtempSync(join(tmpdir(), 'ottla-certificates-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const options = { ...now, fileSystem: nodeFileSystem, directory };
@@ -27,7 +27,7 @@ function newFolder() {
 }
 
 test('a server and a client with certificates of one authority trust each other', async () => {
-  const { keep, options } = newFolder();
+  const { keep, options } = newDirectory();
   const { ca, server: pem } = keep();
   const alice = issueCertificate(ensureCa(options), { ...now, subject: 'CN=alice,O=Müller\\, Söhne,C=DE' });
   const server = createServer({ key: pem, cert: pem, ca, requestCert: true }).listen(0, '127.0.0.1');
@@ -45,7 +45,7 @@ test('a server and a client with certificates of one authority trust each other'
 });
 
 test('the certificate names this machine and the given hosts, but no wildcard address', () => {
-  const certificate = new X509Certificate(newFolder().keep(['Kafka.example', '10.1.2.3', '0.0.0.0', '']).server);
+  const certificate = new X509Certificate(newDirectory().keep(['Kafka.example', '10.1.2.3', '0.0.0.0', '']).server);
   for (const host of ['localhost', 'kafka.example']) expect(certificate.checkHost(host)).toBe(host);
   for (const address of ['127.0.0.1', '::1', '10.1.2.3']) expect(certificate.checkIP(address)).toBe(address);
   expect(certificate.checkIP('0.0.0.0')).toBeUndefined();
@@ -53,7 +53,7 @@ test('the certificate names this machine and the given hosts, but no wildcard ad
 });
 
 test('the server certificate is made again only for other hosts or near its end, and the authority stays', () => {
-  const { keep } = newFolder();
+  const { keep } = newDirectory();
   const first = keep(['a.example', 'fd00::1']);
   expect(keep(['fd00::1', 'a.example'], 600)).toEqual(first);
   const moved = keep(['b.example', 'fd00::1']);
@@ -64,14 +64,14 @@ test('the server certificate is made again only for other hosts or near its end,
 });
 
 test.skipIf(IS_WINDOWS)('only the owner can read the keys', () => {
-  const { keep, directory } = newFolder();
+  const { keep, directory } = newDirectory();
   expect(keep().ca).not.toContain('PRIVATE');
   for (const name of ['ottla-ca-key.pem', 'ottla-server.pem'])
     expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600);
 });
 
 test('a damaged server certificate is replaced; a damaged authority is reported', () => {
-  const { keep, directory } = newFolder();
+  const { keep, directory } = newDirectory();
   keep();
   writeFileSync(join(directory, 'ottla-server.pem'), 'torn');
   expect(keep().server).toContain('BEGIN CERTIFICATE');

@@ -14,7 +14,7 @@ export interface Ending {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** A process of `ottla serve` on the folder of a run. */
+/** A process of `ottla serve` on the directory of a run. */
 export class Life {
   readonly #child: ChildProcess;
   readonly #connections: KafkaConnection[] = [];
@@ -31,7 +31,7 @@ export class Life {
   constructor(dataDir: string, plan: RoundPlan | undefined) {
     const configPath = `${dataDir}.properties`;
     writeFileSync(configPath, [...(plan?.properties ?? [])].map(([name, value]) => `${name}=${value}\n`).join(''));
-    const disk = JSON.stringify({ folder: dataDir, fault: plan?.fault, speed: plan?.speed ?? 1 });
+    const disk = JSON.stringify({ directory: dataDir, fault: plan?.fault, speed: plan?.speed ?? 1 });
     const args = ['--require', PRELOADED, join(repository, 'bin/ottla'), 'serve', '--output', 'json'];
     this.#child = spawn(process.execPath, [...args, '--port', '0', '--data-dir', dataDir, '--config', configPath], {
       env: { ...process.env, OTTLA_FAULTY_DISK: disk },

@@ -1,14 +1,14 @@
 /**
  * Simulates a broken disk. `node --require` loads this file into the broker's process before the broker's own code. It
- * replaces functions of node:fs and counts the file changes below a folder. At a chosen change, it kills the process or
- * returns an error. The broker does not know about it. OTTLA_FAULTY_DISK has the folder and a DiskFault (fault-plan.ts) as
+ * replaces functions of node:fs and counts the file changes below a directory. At a chosen change, it kills the process or
+ * returns an error. The broker does not know about it. OTTLA_FAULTY_DISK has the directory and a DiskFault (fault-plan.ts) as
  * JSON.
  */
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 const path = require('node:path');
 
-const { folder, fault, speed } = JSON.parse(process.env.OTTLA_FAULTY_DISK ?? '{}');
+const { directory, fault, speed } = JSON.parse(process.env.OTTLA_FAULTY_DISK ?? '{}');
 const original = { ...fs };
 const pathOf = new Map();
 const errnos = { EIO: -5, ENOSPC: -28, EROFS: -30 };
@@ -27,7 +27,7 @@ process.once('SIGTERM', () => {
 });
 
 function isBelow(file) {
-  return typeof file === 'string' && file.startsWith(folder);
+  return typeof file === 'string' && file.startsWith(directory);
 }
 
 function printLine(line) {
@@ -51,7 +51,7 @@ const NEEDS_ROOM = /^(?:write|open|mkdir|link|copy)/;
 function isMeant(call, file) {
   if (fault === undefined || !hasStarted) return false;
   if (fault.code === 'ENOSPC' && !NEEDS_ROOM.test(call)) return false;
-  return fault.match === undefined || new RegExp(fault.match).test(`${call} ${path.relative(folder, file)}`);
+  return fault.match === undefined || new RegExp(fault.match).test(`${call} ${path.relative(directory, file)}`);
 }
 
 /**

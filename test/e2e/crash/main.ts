@@ -1,8 +1,8 @@
 /**
  * `npm run crash -- [--kills N] [--disk-faults N] [--minutes N] [--seed N] [--from-round N] [--faults
- * kill,eio,enospc,erofs,read] [--folder DIR]`: crashes a broker and breaks its disk again and again. After each start, it
+ * kill,eio,enospc,erofs,read] [--directory DIR]`: crashes a broker and breaks its disk again and again. After each start, it
  * compares the broker's data with everything that was acknowledged. At the first difference it ends with exit code 1,
- * prints the command that repeats the run, and keeps the folder.
+ * prints the command that repeats the run, and keeps the directory.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     'from-round': { type: 'string', default: '1' },
     faults: { type: 'string', default: FAULT_KINDS.join(',') },
-    folder: { type: 'string' },
+    directory: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
 });
@@ -60,8 +60,9 @@ async function main(): Promise<number> {
   const diskFaults = wholeNumber('disk-faults', values['disk-faults'], Number.POSITIVE_INFINITY);
   const isUnlimited = values.kills === undefined && values['disk-faults'] === undefined;
   const minutes = wholeNumber('minutes', values.minutes, isUnlimited ? 1 : Number.POSITIVE_INFINITY);
-  const folder = resolve(values.folder ?? mkdtempSync(join(tmpdir(), 'ottla-crash-')));
-  if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error(`--folder must be empty: ${folder}`);
+  const directory = resolve(values.directory ?? mkdtempSync(join(tmpdir(), 'ottla-crash-')));
+  if (existsSync(directory) && readdirSync(directory).length > 0)
+    throw new Error(`--directory must be empty: ${directory}`);
   let isStopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'])
     process.once(signal, () => {
@@ -77,7 +78,7 @@ async function main(): Promise<number> {
   };
   const { totals, failed } = await runCrashes({
     seed,
-    folder,
+    directory,
     faults: faultKinds(values.faults),
     fromRound: wholeNumber('from-round', values['from-round'], 1),
     goesOn: (soFar) => {
@@ -92,7 +93,7 @@ async function main(): Promise<number> {
     `${describeHits(totals)}\n${describe(totals)}; ${(totals.rounds / seconds).toFixed(1)} lives per second\n`,
   );
   if (failed === undefined) {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
     return 0;
   }
   const { plan, fate, problems, said } = failed;
@@ -102,12 +103,12 @@ async function main(): Promise<number> {
     ...problems.slice(0, 20).map((problem) => `  ${problem}`),
     'Output of the broker:',
     ...said.slice(0, 40).map((line) => `  ${line}`),
-    `The data is kept in ${folder}. before: the data before this start; before-that: the data before the previous start`,
+    `The data is kept in ${directory}. before: the data before this start; before-that: the data before the previous start`,
     REPRO_PREFIX + again,
     'The timing may differ in that run.',
   ].join('\n');
   writeFileSync(
-    join(folder, 'failure.txt'),
+    join(directory, 'failure.txt'),
     `${text}\n${JSON.stringify({ ...plan, properties: [...plan.properties] })}\n`,
   );
   process.stdout.write(`${text}\n`);

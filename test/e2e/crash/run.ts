@@ -14,8 +14,8 @@ const SOON_MS = 10_000;
 
 export interface CrashOptions {
   readonly seed: number;
-  /** The folder for the broker's data; it must be empty. It also gets copies of the data from before the last two starts. */
-  readonly folder: string;
+  /** The directory for the broker's data; it must be empty. It also gets copies of the data from before the last two starts. */
+  readonly directory: string;
   readonly faults?: readonly FaultKind[];
   readonly fromRound?: number;
   /** Tells whether to begin another round. */
@@ -50,7 +50,7 @@ export interface RoundOutcome {
 /** The result of a run. */
 export interface CrashResult {
   readonly totals: Totals;
-  /** The data that the folder must have. */
+  /** The data that the directory must have. */
   readonly world: World;
   /** The round that had a problem, if any. */
   readonly failed: RoundOutcome | undefined;
@@ -69,9 +69,9 @@ export async function runCrashes(options: CrashOptions): Promise<CrashResult> {
     hits: new Map(),
   };
   const world = new World();
-  mkdirSync(join(options.folder, 'data'), { recursive: true });
+  mkdirSync(join(options.directory, 'data'), { recursive: true });
   for (let round = options.fromRound ?? 1; options.goesOn(totals); round++) {
-    keepCopy(options.folder);
+    keepCopy(options.directory);
     const plan = planRound(seededRandom(options.seed * 1_000_003 + round), round, options.faults ?? FAULT_KINDS);
     const outcome = await runRound(options, world, plan, totals);
     totals.rounds++;
@@ -84,15 +84,15 @@ export async function runCrashes(options: CrashOptions): Promise<CrashResult> {
 }
 
 /** Copies the data before a start, and keeps the copy from the previous start. */
-function keepCopy(folder: string): void {
-  const [latest, older] = [join(folder, 'before'), join(folder, 'before-that')];
+function keepCopy(directory: string): void {
+  const [latest, older] = [join(directory, 'before'), join(directory, 'before-that')];
   rmSync(older, { recursive: true, force: true });
   if (existsSync(latest)) renameSync(latest, older);
-  cpSync(join(folder, 'data'), latest, { recursive: true });
+  cpSync(join(directory, 'data'), latest, { recursive: true });
 }
 
 async function runRound(options: CrashOptions, world: World, plan: RoundPlan, totals: Totals): Promise<RoundOutcome> {
-  const data = join(options.folder, 'data');
+  const data = join(options.directory, 'data');
   const life = new Life(data, plan);
   const problems: string[] = [];
   const random = seededRandom(options.seed * 7_000_003 + plan.round);
@@ -203,7 +203,7 @@ const ABOUT_A_DEATH = [
   /leader-epoch-checkpoint (?:is broken; the epochs are taken from|contradicts) the records/,
   // The new log start offset was saved, but the records were not deleted yet; they come back.
   /does not start at \d+, although log-start-offset-checkpoint says so/,
-  // The folder belongs to a deleted topic; strays() checks that.
+  // The directory belongs to a deleted topic; strays() checks that.
   /does not belong to this broker; its directory was renamed to \S*-stray/,
   // A disk fault of an earlier life rejected these records, and only the idempotent producers retry.
   /rejected with (?:KAFKA_STORAGE_ERROR|NOT_LEADER_OR_FOLLOWER) and not written since/,
@@ -219,7 +219,7 @@ function* unexplained(life: Life): Iterable<string> {
   }
 }
 
-/** Yields stray folders whose topic still exists, and removes all others. */
+/** Yields stray directories whose topic still exists, and removes all others. */
 function* strays(data: string, world: World): Iterable<string> {
   for (const name of readdirSync(data)) {
     if (!name.endsWith('-stray')) continue;

@@ -10,7 +10,7 @@ import type { GeneratedRequest } from './generator.ts';
 export class Findings {
   readonly #byKind = new Map<string, string>();
   readonly #onFinding: (finding: string) => void;
-  #frameFolder: string | undefined;
+  #frameDirectory: string | undefined;
   #savedFrames = 0;
 
   constructor(onFinding: (finding: string) => void) {
@@ -34,8 +34,8 @@ export class Findings {
 
   /** Saves the frame in hex, so that people can send it again: `xxd -r -p FILE | nc HOST PORT`. */
   #saveFrame({ frame }: GeneratedRequest): string {
-    this.#frameFolder ??= mkdtempSync(join(tmpdir(), 'ottla-frames-'));
-    const path = join(this.#frameFolder, `${++this.#savedFrames}.hex`);
+    this.#frameDirectory ??= mkdtempSync(join(tmpdir(), 'ottla-frames-'));
+    const path = join(this.#frameDirectory, `${++this.#savedFrames}.hex`);
     writeFileSync(path, frame.toString('hex'));
     return path;
   }

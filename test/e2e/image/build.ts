@@ -6,7 +6,7 @@ import { isMissing, repository, run } from '../../support/processes.ts';
 /** Each of these packages is in node:24-slim, so the base cannot hide that a program is missing there. */
 const PACKAGES = 'bash coreutils dash grep gzip hostname mawk sed tar util-linux';
 
-/** Writes the base into the folder $1, with the Node $2 and the npm $3. */
+/** Writes the base into the directory $1, with the Node $2 and the npm $3. */
 const MAKE_BASE = `
   mkdir -p "$1"/{usr/{bin,sbin,lib,lib64,local/{bin,lib/node_modules}},etc,root,home,opt,var,mnt,dev,proc,tmp}
   cd "$1"
@@ -35,9 +35,9 @@ interface ImageConfig {
 }
 
 export interface Image {
-  /** The folder with the files of the image. */
+  /** The directory with the files of the image. */
   readonly root: string;
-  /** The folder with the files of its base. */
+  /** The directory with the files of its base. */
   readonly base: string;
   readonly config: ImageConfig;
   readonly buildLog: string;
@@ -58,13 +58,20 @@ export async function outputOf(program: string, ...args: string[]): Promise<stri
   return stdout.trim();
 }
 
-/** All files are written below `folder`. */
-export async function buildImage(folder: string): Promise<Image> {
-  const storage = ['--root', join(folder, 'storage'), '--runroot', join(folder, 'run'), '--storage-driver', 'vfs'];
+/** All files are written below `directory`. */
+export async function buildImage(directory: string): Promise<Image> {
+  const storage = [
+    '--root',
+    join(directory, 'storage'),
+    '--runroot',
+    join(directory, 'run'),
+    '--storage-driver',
+    'vfs',
+  ];
   // buildah's mounts and connections stay in namespaces that end with it.
   const buildah = (...args: string[]): Promise<string> =>
-    outputOf('unshare', '--mount', '--net', 'env', `TMPDIR=${folder}`, 'buildah', ...storage, ...args);
-  const base = join(folder, 'base');
+    outputOf('unshare', '--mount', '--net', 'env', `TMPDIR=${directory}`, 'buildah', ...storage, ...args);
+  const base = join(directory, 'base');
   const npm = dirname(dirname(realpathSync(await outputOf('sh', '-c', 'command -v npm'))));
   await outputOf('bash', '-euo', 'pipefail', '-c', MAKE_BASE, 'bash', base, process.execPath, npm);
   const empty = await buildah('from', 'scratch');
@@ -75,12 +82,12 @@ export async function buildImage(folder: string): Promise<Image> {
   await buildah('commit', '--quiet', '--rm', empty, 'base');
 
   // The build takes its packages from the cache that `npm ci` has filled on this machine.
-  const home = join(folder, 'home');
+  const home = join(directory, 'home');
   const cache = join(await outputOf('npm', 'config', 'get', 'cache'), '_cacache');
   if (!existsSync(cache)) throw new Error(`${cache} is missing; run npm ci first`);
   mkdirSync(join(home, '.npm/_cacache'), { recursive: true });
   writeFileSync(join(home, '.npmrc'), 'offline=true\nupdate-notifier=false\n');
-  const log = join(folder, 'build.log');
+  const log = join(directory, 'build.log');
   await buildah(
     ...['build', '--logfile', log, '--isolation', 'chroot', '--pull-never', '--build-arg', 'BASE=localhost/base'],
     ...['--volume', `${home}:/root`, '--volume', `${cache}:/root/.npm/_cacache`],

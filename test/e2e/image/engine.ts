@@ -21,7 +21,7 @@ const HOST_NETWORK = `
     add chain ip engine source { type nat hook postrouting priority 100; }
     add rule ip engine source oifname docker0 ip saddr 127.0.0.1 masquerade'`;
 
-/** Mounts the root of the container in the folder $1, on the image $2. Single devices are mounted, and never the machine's /dev. */
+/** Mounts the root of the container in the directory $1, on the image $2. Single devices are mounted, and never the machine's /dev. */
 const MOUNT_ROOT = `
   cd "$1"
   mount -t overlay overlay -o "lowerdir=$2,upperdir=$1/changes,workdir=$1/work" root
@@ -40,7 +40,7 @@ export interface ContainerOptions {
   readonly user?: string;
   /** The ports in the container, by the ports of the host. */
   readonly ports?: Readonly<Record<number, number>>;
-  /** The folders of this machine, by their paths in the container. */
+  /** The directories of this machine, by their paths in the container. */
   readonly volumes?: Readonly<Record<string, string>>;
   /** Like `--read-only`. */
   readonly isReadOnly?: boolean;
@@ -56,20 +56,20 @@ async function holder(...command: string[]): Promise<BackgroundProcess> {
 
 export class Engine {
   readonly #image: Image;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #host: BackgroundProcess;
   readonly #containers: Container[] = [];
 
-  private constructor(image: Image, folder: string, host: BackgroundProcess) {
+  private constructor(image: Image, directory: string, host: BackgroundProcess) {
     this.#image = image;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#host = host;
   }
 
   static async start(image: Image, parent: string): Promise<Engine> {
-    const folder = mkdtempSync(join(parent, 'engine-'));
-    writeFileSync(join(folder, 'hosts'), '127.0.0.1 localhost\n');
-    const engine = new Engine(image, folder, await holder('unshare', '--net'));
+    const directory = mkdtempSync(join(parent, 'engine-'));
+    writeFileSync(join(directory, 'hosts'), '127.0.0.1 localhost\n');
+    const engine = new Engine(image, directory, await holder('unshare', '--net'));
     await engine.#shell(HOST_NETWORK);
     return engine;
   }
@@ -90,11 +90,11 @@ export class Engine {
   async create(options: ContainerOptions = {}): Promise<Container> {
     const number = this.#containers.length + 2;
     const { name = `container${number}`, ports = {}, volumes = {} } = options;
-    const [address, folder] = [`${SUBNET}.${number}`, join(this.#folder, name)];
-    for (const part of ['changes', 'work', 'root']) mkdirSync(join(folder, part), { recursive: true });
-    appendFileSync(join(this.#folder, 'hosts'), `${address} ${name}\n`);
+    const [address, directory] = [`${SUBNET}.${number}`, join(this.#directory, name)];
+    for (const part of ['changes', 'work', 'root']) mkdirSync(join(directory, part), { recursive: true });
+    appendFileSync(join(this.#directory, 'hosts'), `${address} ${name}\n`);
     const namespaces = await holder('unshare', '--net', '--mount', '--uts');
-    const container = new Container(this.#image, { ...options, name }, address, join(folder, 'root'), namespaces);
+    const container = new Container(this.#image, { ...options, name }, address, join(directory, 'root'), namespaces);
     this.#containers.push(container);
     const rules = Object.entries(ports).map(
       ([outer, inner]) =>
@@ -113,7 +113,7 @@ export class Engine {
       ip link set lo up
       ip address add ${address}/24 dev eth0
       ip link set eth0 up`;
-    await outputOf('nsenter', ...container.enter, 'sh', '-ec', script, 'sh', folder, this.#image.root);
+    await outputOf('nsenter', ...container.enter, 'sh', '-ec', script, 'sh', directory, this.#image.root);
     return container;
   }
 

@@ -34,7 +34,7 @@ fail() {
   exit 1
 }
 
-# bootstrap SUITE FOLDER [OPTION...]
+# bootstrap SUITE DIRECTORY [OPTION...]
 bootstrap() {
   local mirror options=()
   # shellcheck disable=SC2016 # apt fills in this field
@@ -155,7 +155,7 @@ stop() {
   nft delete table ip guest
 }
 
-[[ $# -ge 2 && $1 =~ ^(build|base|image|start|load|steps|stop)$ ]] || fail 'give a verb and a folder; see the top of this file'
+[[ $# -ge 2 && $1 =~ ^(build|base|image|start|load|steps|stop)$ ]] || fail 'give a verb and a directory; see the top of this file'
 mkdir -p "$2"
 dir=$(realpath "$2")
 clone=$(realpath "$(dirname "$0")/../../..")

@@ -15,10 +15,10 @@ const LINES: readonly string[] = codeBlocks('../README.md', 'sh', '## First step
 
 /**
  * Returns the output of each line, with its colours. A line that starts brokers gets `--port 0`. The output has the README's ports
- * instead of theirs, and the usual data folder instead of the temporary one.
+ * instead of theirs, and the usual data directory instead of the temporary one.
  */
 export async function playFirstSteps(): Promise<Map<string, string>> {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const inherited = Object.keys(process.env).filter((name) =>
     /^(?:OTTLA_|KAFKA_|NO_COLOR$|FORCE_COLOR$|CI$)/.test(name),
   );
@@ -28,11 +28,11 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
     SHELL: '/bin/sh',
     TERM: 'xterm',
     // Tools find the running brokers in the data home, so they see only these.
-    TMPDIR: folder,
-    XDG_DATA_HOME: folder,
-    XDG_CONFIG_HOME: folder,
+    TMPDIR: directory,
+    XDG_DATA_HOME: directory,
+    XDG_CONFIG_HOME: directory,
   };
-  const options = { cwd: folder, env };
+  const options = { cwd: directory, env };
   const outputs = new Map<string, string>();
   let ports: string[] = [];
   try {
@@ -49,11 +49,11 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
       const shown = stdout.replaceAll(/(?<=:)\d{4,5}\b/g, (port) =>
         String(ports.includes(port) ? FIRST_PORT + ports.indexOf(port) : port),
       );
-      outputs.set(line, shown.replaceAll('\r\n', '\n').replaceAll(folder, '~/.local/share'));
+      outputs.set(line, shown.replaceAll('\r\n', '\n').replaceAll(directory, '~/.local/share'));
     }
     return outputs;
   } finally {
     for (const name of ['default', 'cluster']) await ottla('ottla', ['purge', name, '--yes'], options);
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }

@@ -5,10 +5,10 @@ import { cached } from '../../support/cached.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   packageRegistryEnv as forRegistry,
-  removeTempDir as removeFolder,
+  removeTempDir as removeDirectory,
   repository,
   run,
-  createTempDir as temporaryFolder,
+  createTempDir as temporaryDirectory,
 } from '../../support/processes.ts';
 import { tableOf } from '../../tidy/harness.ts';
 
@@ -18,7 +18,7 @@ const COMMITS = new Map(
 );
 
 /**
- * The released versions, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
+ * The released versions, oldest first. Each has a directory here with its programs (`library.ts`, `commands.ts`) and its recorded
  * surface (`surface.txt`, written by record.ts).
  */
 export const RELEASES: readonly string[] = [...COMMITS.keys()];
@@ -32,7 +32,7 @@ export const LIVE_RELEASES = IS_FULL_RUN ? RELEASES : [PREVIOUS_RELEASE];
 export interface Build {
   /** The version of a release, or `today`. */
   readonly name: string;
-  /** The folder with its package.json. */
+  /** The directory with its package.json. */
   readonly root: string;
 }
 
@@ -48,7 +48,7 @@ export function liveReleasesSince(first: string): string[] {
   return LIVE_RELEASES.filter((name) => releasesUpTo({ name }).includes(first));
 }
 
-export function releaseFolder(version: string): string {
+export function releaseDirectory(version: string): string {
   return join(repository, 'test/e2e/releases', version);
 }
 
@@ -71,16 +71,16 @@ export async function buildRelease(version: string, { hasTypes = true } = {}): P
   const name = `ottla-${commit}${hasTypes ? '' : '-without-types'}`;
   return {
     name: version,
-    root: await cached(name, ['package-lock.json'], (folder) => buildInto(folder, commit, hasTypes)),
+    root: await cached(name, ['package-lock.json'], (directory) => buildInto(directory, commit, hasTypes)),
   };
 }
 
-async function buildInto(folder: string, commit: string, hasTypes: boolean): Promise<void> {
+async function buildInto(directory: string, commit: string, hasTypes: boolean): Promise<void> {
   if ((await run('git', ['cat-file', '-e', `${commit}^{commit}`])).code !== 0) {
     throw new Error(`the commit ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
   }
   // TypeScript writes no declarations for sources below node_modules, so the build runs elsewhere.
-  const source = temporaryFolder();
+  const source = temporaryDirectory();
   try {
     await mustRun(repository, 'git', 'archive', '--output', join(source, 'source.tar'), commit);
     await mustRun(source, 'tar', '-xf', 'source.tar');
@@ -92,9 +92,9 @@ async function buildInto(folder: string, commit: string, hasTypes: boolean): Pro
     // The result lies below node_modules, so it finds the installed packages.
     const own = locked.filter(([path, { dev }]) => !isInstalled && dev !== true && existsSync(join(source, path)));
     for (const path of ['package.json', 'bin', 'dist', ...own.map(([path]) => path)])
-      cpSync(join(source, path), join(folder, path), { recursive: true });
+      cpSync(join(source, path), join(directory, path), { recursive: true });
   } finally {
-    removeFolder(source);
+    removeDirectory(source);
   }
 }
 
@@ -104,7 +104,7 @@ interface LockedPackage {
   readonly dev?: boolean;
 }
 
-/** The packages in the lock file of a project, each with its folder. */
+/** The packages in the lock file of a project, each with its directory. */
 function lockedPackages(project: string): [string, LockedPackage][] {
   const lock: { packages: Record<string, LockedPackage> } = JSON.parse(
     readFileSync(join(project, 'package-lock.json'), 'utf8'),

@@ -1,4 +1,4 @@
-/** A user's machine for the programs of releases: a home folder of its own, and one build of ottla at a time. */
+/** A user's machine for the programs of releases: a home directory of its own, and one build of ottla at a time. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runByName } from '../../../src/cli/main.ts';
@@ -8,9 +8,9 @@ import { type CommandOptions, type Server, serveInProcess } from '../../support/
 import {
   BackgroundProcess,
   type ProcessResult as Finished,
-  removeTempDir as removeFolder,
+  removeTempDir as removeDirectory,
   run,
-  createTempDir as temporaryFolder,
+  createTempDir as temporaryDirectory,
 } from '../../support/processes.ts';
 import { type Build, CHECKOUT, cacheHomeOf, releasesUpTo } from './builds.ts';
 import { fieldsOf, Surface } from './surface.ts';
@@ -28,9 +28,9 @@ const DETACHES = /^ottla (?:start|restart|serve.* (?:-d|--detach))\b| -daemon /;
 
 export class Machine {
   #build: Build;
-  readonly folder = temporaryFolder();
-  /** The working folder of all commands. */
-  readonly cwd = join(this.folder, 'shop');
+  readonly directory = temporaryDirectory();
+  /** The working directory of all commands. */
+  readonly cwd = join(this.directory, 'shop');
   readonly env: NodeJS.ProcessEnv;
   /** The values of `$NAME` in command lines. `$AT` stands for the option that names the broker `$BROKER`. */
   readonly values: Record<string, string | number> = {};
@@ -46,7 +46,7 @@ export class Machine {
 
   constructor(build: Build) {
     this.#build = build;
-    const [home, temporary] = [join(this.folder, 'home'), join(this.folder, 'tmp')];
+    const [home, temporary] = [join(this.directory, 'home'), join(this.directory, 'tmp')];
     for (const path of [this.cwd, home, temporary]) mkdirSync(path);
     const inherited = Object.keys(process.env).filter((name) => /^(?:XDG|OTTLA|KAFKA|COMPOSE|VITEST)/.test(name));
     this.env = {
@@ -158,7 +158,7 @@ export class Machine {
     return broker;
   }
 
-  /** Starts a broker on a free port and makes it `$BROKER`. Its data folder becomes `$DATA`. */
+  /** Starts a broker on a free port and makes it `$BROKER`. Its data directory becomes `$DATA`. */
   async serve(options = ''): Promise<Server> {
     const line = `ottla serve --output json ${/listeners=|--port /.test(options) ? '' : '--port 0'} ${options}`;
     const broker = this.#startBroker(line);
@@ -204,10 +204,10 @@ export class Machine {
       }
     }
     this.build = installed;
-    const paths = readdirSync(this.folder, { recursive: true, encoding: 'utf8' });
+    const paths = readdirSync(this.directory, { recursive: true, encoding: 'utf8' });
     for (const path of paths.filter((candidate) => candidate.endsWith('cluster.json')))
-      await this.attempt(`ottla cluster purge --yes --data-dir '${join(this.folder, dirname(path))}'`);
-    removeFolder(this.folder);
+      await this.attempt(`ottla cluster purge --yes --data-dir '${join(this.directory, dirname(path))}'`);
+    removeDirectory(this.directory);
   }
 }
 

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:
 import { join } from 'node:path';
 import { transform } from 'esbuild';
 import { freePort, repository, run } from '../../support/processes.ts';
-import { type Build, releaseFolder, releasesUpTo } from './builds.ts';
+import { type Build, releaseDirectory, releasesUpTo } from './builds.ts';
 import { type Machine, onMachine } from './harness.ts';
 import { readPackage } from './read-package.ts';
 import type { Surface } from './surface.ts';
@@ -36,8 +36,8 @@ function createProject(machine: Machine): void {
 }
 
 function copyLibrarySources(version: string, directory: string): void {
-  for (const name of readdirSync(releaseFolder(version)))
-    if (name.startsWith('library')) cpSync(join(releaseFolder(version), name), join(directory, name));
+  for (const name of readdirSync(releaseDirectory(version)))
+    if (name.startsWith('library')) cpSync(join(releaseDirectory(version), name), join(directory, name));
 }
 
 async function runNode({ build, cwd, env }: Machine, ...args: string[]): Promise<string> {

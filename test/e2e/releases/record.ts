@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { repository } from '../../support/processes.ts';
-import { buildRelease, RELEASES, releaseFolder } from './builds.ts';
+import { buildRelease, RELEASES, releaseDirectory } from './builds.ts';
 import { nameOf, playScenario, scenariosOf } from './outputs/recorder.ts';
 import {
   formatRecordings,
@@ -39,7 +39,8 @@ for (const version of versions) {
   if (values.scenario === undefined) recordArchive(version);
   if (values.archive) continue;
   const build = await buildRelease(version);
-  if (values.scenario === undefined) write(join(releaseFolder(version), 'surface.txt'), String(await surfaceOf(build)));
+  if (values.scenario === undefined)
+    write(join(releaseDirectory(version), 'surface.txt'), String(await surfaceOf(build)));
   if (!RECORDED_RELEASES.includes(version)) continue;
   const only = values.scenario;
   const sections: string[] = [];

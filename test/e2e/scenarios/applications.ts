@@ -34,27 +34,27 @@ export interface Settings {
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
 export const NEEDED_PROGRAMS = [python, apacheKafka];
 
-const FOLDER = 'test/e2e/scenarios/applications';
+const DIRECTORY = 'test/e2e/scenarios/applications';
 
 const COMMAND_MAKERS: Record<Library, () => Promise<string[]>> = {
   async kafkajs() {
-    const source = `${FOLDER}/application.ts`;
-    const folder = await cached('ottla-scenes', [source], async (target) => {
+    const source = `${DIRECTORY}/application.ts`;
+    const directory = await cached('ottla-scenes', [source], async (target) => {
       await build({ entryPoints: [join(repository, source)], outfile: join(target, 'application.mjs') });
     });
-    return [process.execPath, join(folder, 'application.mjs')];
+    return [process.execPath, join(directory, 'application.mjs')];
   },
-  librdkafka: async () => [python, join(repository, FOLDER, 'application.py')],
+  librdkafka: async () => [python, join(repository, DIRECTORY, 'application.py')],
   async java() {
-    const source = `${FOLDER}/Application.java`;
+    const source = `${DIRECTORY}/Application.java`;
     const libraries = WITH_KAFKA_LIBRARIES.at(-1) ?? '';
     await linesOf(apacheKafka, ['install']);
-    const folder = await cached('ottla-scenes', [source], async (target) => {
+    const directory = await cached('ottla-scenes', [source], async (target) => {
       await linesOf('javac', ['-proc:none', '-cp', libraries, '-d', target, source]);
     });
     // Without the jars of the logger, a start takes half the time.
     const jars = readdirSync(dirname(libraries)).filter((name) => /^(?:kafka-clients|slf4j-api)-/.test(name));
-    const classPath = [folder, ...jars.map((name) => join(dirname(libraries), name))].join(delimiter);
+    const classPath = [directory, ...jars.map((name) => join(dirname(libraries), name))].join(delimiter);
     return ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx64m', '-cp', classPath, 'Application'];
   },
 };

@@ -51,8 +51,8 @@ export interface Coverage
   readonly removedAborted: number;
   /** The number of times a bit of a record was flipped on a disk. */
   readonly flippedBits: number;
-  /** The number of times a node lost the folder of a partition, or its segments. */
-  readonly lostFolders: number;
+  /** The number of times a node lost the directory of a partition, or its segments. */
+  readonly lostDirectories: number;
   /** The number of times damaged records were restored from another replica. */
   readonly repairs: number;
   /** Compacted logs that were recovered after a kill or a power failure. */
@@ -93,7 +93,7 @@ export const NO_COVERAGE: Coverage = {
   removedMarkers: 0,
   removedAborted: 0,
   flippedBits: 0,
-  lostFolders: 0,
+  lostDirectories: 0,
   repairs: 0,
   recoveredCompactedLogs: 0,
   snapshots: 0,

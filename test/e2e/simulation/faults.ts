@@ -1,7 +1,7 @@
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { flipBitOf } from './flipped-bit.ts';
-import { loseFolder } from './lost-log-dir.ts';
+import { loseDirectory } from './lost-log-dir.ts';
 import type { SimulatedCluster, SimulatedNode } from './simulated-cluster.ts';
 import { CALM_LINKS } from './simulated-internet.ts';
 
@@ -56,7 +56,7 @@ export class Faults {
   fullDiskCount = 0;
   failedDiskCount = 0;
   flippedBitCount = 0;
-  lostFolderCount = 0;
+  lostDirectoryCount = 0;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
@@ -98,8 +98,8 @@ export class Faults {
       () => this.#end(this.#any(), (node) => this.#flipBit(node)),
       () => this.#end(this.#any(), (node) => this.#flipBit(node)),
       () => this.#end(this.#leader(), (node) => this.#flipBit(node)),
-      () => this.#end(this.#any(), (node) => this.#loseFolder(node)),
-      () => this.#end(this.#leader(), (node) => this.#loseFolder(node)),
+      () => this.#end(this.#any(), (node) => this.#loseDirectory(node)),
+      () => this.#end(this.#leader(), (node) => this.#loseDirectory(node)),
     ];
   }
 
@@ -137,9 +137,9 @@ export class Faults {
     if (this.#end(this.#leader(), (node) => this.#flipBit(node, true))) this.count++;
   }
 
-  /** Lets a leader lose a folder. That needs all nodes to be well, too. */
-  loseLeaderFolder(): void {
-    if (this.#end(this.#leader(), (node) => this.#loseFolder(node))) this.count++;
+  /** Lets a leader lose a directory. That needs all nodes to be well, too. */
+  loseLeaderDirectory(): void {
+    if (this.#end(this.#leader(), (node) => this.#loseDirectory(node))) this.count++;
   }
 
   /** True while no process may be stopped, because other nodes must still restore the data that a disk lost. */
@@ -389,7 +389,7 @@ export class Faults {
   }
 
   // The node stops, alone or with all others, and loses the records of a partition. It may restart once more before it has them back.
-  #loseFolder(node: SimulatedNode): boolean {
+  #loseDirectory(node: SimulatedNode): boolean {
     const { random, clock, nodes } = this.#cluster;
     const { oracle } = this.#options;
     const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
@@ -406,9 +406,9 @@ export class Faults {
     this.#forgetful = forgetful;
     this.#afterEnd = () => {
       if (!node.disk.isDirectory(directory)) return;
-      this.#cluster.trace(loseFolder(node.disk, directory, random));
+      this.#cluster.trace(loseDirectory(node.disk, directory, random));
       oracle.lost(node, partition);
-      this.lostFolderCount++;
+      this.lostDirectoryCount++;
       for (const one of stopped) soon(() => this.#cluster.start(one));
       if (random.int(2) === 0) soon(() => this.#forgetful === forgetful && node.isRunning && end(node));
     };

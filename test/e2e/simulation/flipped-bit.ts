@@ -19,7 +19,7 @@ export function flipBitOf(
   random: Random,
 ): Omit<DamagedRecords, 'secretUntilMs'> | undefined {
   const { directory, highWatermark, logStartOffset } = log;
-  // An empty log may have no folder yet.
+  // An empty log may have no directory yet.
   if (log.logEndOffset === 0) return undefined;
   const found: { readonly path: string; readonly at: number; readonly bytes: Buffer }[] = [];
   const names = disk.list(directory).filter((name) => name.endsWith('.log'));

@@ -2,8 +2,8 @@ import type { Random } from '../../../src/common/base/random.ts';
 import { LOG_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
 
-/** Removes the folder of a partition, all its files, or its segments. Returns what happened, in words. */
-export function loseFolder(disk: SimulatedFileSystem, directory: string, random: Random): string {
+/** Removes the directory of a partition, all its files, or its segments. Returns what happened, in words. */
+export function loseDirectory(disk: SimulatedFileSystem, directory: string, random: Random): string {
   const how = ['is removed', 'is emptied', 'loses its segments'][random.int(3)] ?? '';
   for (const name of disk.list(directory)) {
     if (how !== 'loses its segments' || name.includes(LOG_SUFFIX)) disk.remove(`${directory}/${name}`);

@@ -26,8 +26,8 @@ const SETTLE_LIMIT_MS = 60_000;
 const IMAGE_CHECK_INTERVAL_MS = 500;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
-/** One in this many seeds begins its faults with a lost folder. */
-const SEEDS_A_LOST_FOLDER = 6;
+/** One in this many seeds begins its faults with a lost directory. */
+const SEEDS_PER_LOST_DIRECTORY = 6;
 
 /** About half of the seeds run on loopback, where a refused connection ends a timeout, and get false signals. */
 const isOnLoopback = (seed: number): boolean => seed % 11 < 5;
@@ -202,7 +202,7 @@ class Scenario {
       fullDisks: this.#faults.fullDiskCount,
       failedDisks: this.#faults.failedDiskCount,
       flippedBits: this.#faults.flippedBitCount,
-      lostFolders: this.#faults.lostFolderCount,
+      lostDirectories: this.#faults.lostDirectoryCount,
       starts: this.#cluster.startCount,
       ...this.#partitions.counts,
       ...this.#partitions.transactions.counts,
@@ -265,7 +265,7 @@ class Scenario {
     const pauseMs = [100, 400, 1400][random.int(3)] ?? 400;
     await this.#time.runFor(random.int(800));
     if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
-    else if (this.#options.seed % SEEDS_A_LOST_FOLDER === 0) this.#faults.loseLeaderFolder();
+    else if (this.#options.seed % SEEDS_PER_LOST_DIRECTORY === 0) this.#faults.loseLeaderDirectory();
     for (let i = 0; i < actionCount; i++) {
       if (isOnLoopback(this.#options.seed)) {
         if (random.int(4) === 0) this.#falseSignals.hideNode();

@@ -67,8 +67,8 @@ export interface ClusterObserver {
 export class SimulatedCluster {
   readonly clock = new SimulatedClock();
   readonly random: Random;
-  /** True when each log gets its folder with its first record, as in a large data dir. */
-  readonly #defersFolders: boolean;
+  /** True when each log gets its directory with its first record, as in a large data dir. */
+  readonly #defersDirectories: boolean;
   readonly internet: SimulatedInternet;
   readonly nodes: readonly SimulatedNode[];
   /** Exceptions that nobody caught, and errors that must not happen. */
@@ -84,7 +84,7 @@ export class SimulatedCluster {
   constructor(options: ClusterOptions) {
     this.#options = options;
     this.random = seededRandom(options.seed);
-    this.#defersFolders = options.seed % 3 === 1;
+    this.#defersDirectories = options.seed % 3 === 1;
     this.internet = new SimulatedInternet(this.clock, this.#fork());
     this.clusterId = randomUuid(this.random);
     this.nodes = Array.from({ length: options.nodeCount }, (_, i) => this.#newNode(i + 1));
@@ -102,7 +102,7 @@ export class SimulatedCluster {
     const maxSyncMs = [2, 20, 200][this.random.int(3)] ?? 2;
     return {
       id,
-      // The process holds the lock of the folder, so two clusters must not have the same folder.
+      // The process holds the lock of the directory, so two clusters must not have the same directory.
       host: `n${id}`,
       directoryId: randomUuid(random),
       disk: new SimulatedFileSystem({ clock: this.clock, random, maxSyncMs }),
@@ -133,13 +133,13 @@ export class SimulatedCluster {
     this.#options.trace?.(`${this.clock.monotonicMs().toFixed(2).padStart(10)} ${what}`);
   }
 
-  #folder(node: SimulatedNode): string {
+  #directory(node: SimulatedNode): string {
     return `/simulated-${this.clusterId}/${node.host}`;
   }
 
   /** The names of the metadata snapshots on a node's disk, without the empty one with which each log begins. */
   snapshotsOf(node: SimulatedNode): string[] {
-    const names = node.disk.list(`${this.#folder(node)}/__cluster_metadata-0`);
+    const names = node.disk.list(`${this.#directory(node)}/__cluster_metadata-0`);
     return names.filter((name) => name.endsWith('.checkpoint') && !/^0+-/.test(name));
   }
 
@@ -149,7 +149,7 @@ export class SimulatedCluster {
       Object.entries({
         'node.id': String(node.id),
         'process.roles': 'broker,controller',
-        'log.dirs': this.#folder(node),
+        'log.dirs': this.#directory(node),
         listeners: `PLAINTEXT://${node.host}:${BROKER_PORT},CONTROLLER://${node.host}:${CONTROLLER_PORT}`,
         'controller.listener.names': 'CONTROLLER',
         'controller.quorum.bootstrap.servers': this.hosts.map((host) => `${host}:${CONTROLLER_PORT}`).join(','),
@@ -291,7 +291,7 @@ export class SimulatedCluster {
         clock,
         random: this.#fork(),
         fileSystem: node.disk,
-        ...(this.#defersFolders && { maxEagerLogs: 0 }),
+        ...(this.#defersDirectories && { maxEagerLogs: 0 }),
         logger: this.#logger(node, clock),
         connector: this.internet.connectorOf(process),
         listen: this.internet.listenOf(process),

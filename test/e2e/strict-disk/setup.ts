@@ -17,6 +17,6 @@ createRequire(import.meta.url)(layer);
 afterAll(({ tasks }) => {
   const path = join(home, 'violations');
   if (existsSync(path)) throw new Error(`the rules of the strict disk were broken:\n${readFileSync(path, 'utf8')}`);
-  // After a failure, the folder is needed to find the cause.
+  // After a failure, the directory is needed to find the cause.
   if (tasks.every(({ result }) => result?.state !== 'fail')) rmSync(home, { recursive: true, force: true });
 });

@@ -1,9 +1,9 @@
 /**
- * Gives a Linux folder the rules of the disks of Windows and macOS. `node --require` loads this file before the program, which
- * does not know about it. OTTLA_STRICT_DISK names a folder; the rules hold in its subfolder `disk`:
+ * Gives a Linux directory the rules of the disks of Windows and macOS. `node --require` loads this file before the program, which
+ * does not know about it. OTTLA_STRICT_DISK names a directory; the rules hold in its subdirectory `disk`:
  *
  * - Letter case is kept, but does not tell names apart.
- * - A folder with an open file cannot be renamed or removed, even if that file was removed already.
+ * - A directory with an open file cannot be renamed or removed, even if that file was removed already.
  * - Nothing can be renamed onto an open file.
  * - The names of Windows' devices cannot be used, with or without an extension.
  *
@@ -16,7 +16,7 @@ const path = require('node:path');
 const { fileURLToPath } = require('node:url');
 
 const home = process.env.OTTLA_STRICT_DISK;
-if (home === undefined) throw new Error('OTTLA_STRICT_DISK must name a folder');
+if (home === undefined) throw new Error('OTTLA_STRICT_DISK must name a directory');
 const root = path.join(home, 'disk');
 const processes = path.join(home, 'processes');
 const tests = path.join(__dirname, '../..');
@@ -50,10 +50,10 @@ function systemError(code, call, file, why) {
   return Object.assign(new Error(`${code}: ${why}, ${call} '${file}'`), { code, syscall: call, path: file });
 }
 
-/** @type {(folder: string) => string[]} */
-function namesIn(folder) {
+/** @type {(directory: string) => string[]} */
+function namesIn(directory) {
   try {
-    return original.readdirSync(folder);
+    return original.readdirSync(directory);
   } catch {
     return [];
   }
@@ -62,12 +62,12 @@ function namesIn(folder) {
 /** @type {(file: string) => string} The path with the letter case that its existing parts have on the disk. */
 function asStored(file) {
   if (file === root || original.existsSync(file)) return file;
-  const folder = asStored(path.dirname(file));
+  const directory = asStored(path.dirname(file));
   const name = path.basename(file);
-  return path.join(folder, namesIn(folder).find((other) => other.toLowerCase() === name.toLowerCase()) ?? name);
+  return path.join(directory, namesIn(directory).find((other) => other.toLowerCase() === name.toLowerCase()) ?? name);
 }
 
-/** @type {(pid: string) => string[]} The files that a process has open. Windows never has a folder itself open. */
+/** @type {(pid: string) => string[]} The files that a process has open. Windows never has a directory itself open. */
 function openFilesOf(pid) {
   return namesIn(`/proc/${pid}/fd`).flatMap((descriptor) => {
     const link = `/proc/${pid}/fd/${descriptor}`;
@@ -81,11 +81,11 @@ function openFilesOf(pid) {
   });
 }
 
-/** @type {(folder: string) => string | undefined} A file below the folder that any process on this disk has open. */
-function openFileIn(folder) {
+/** @type {(directory: string) => string | undefined} A file below the directory that any process on this disk has open. */
+function openFileIn(directory) {
   return namesIn(processes)
     .flatMap(openFilesOf)
-    .find((file) => file.startsWith(`${folder}/`));
+    .find((file) => file.startsWith(`${directory}/`));
 }
 
 /** @type {() => string[]} The stack without Node's own functions and without preloaded files like this one. */
@@ -100,18 +100,18 @@ function callers() {
 /** @type {(code: string, call: string, file: string, why: string) => void} */
 function violate(code, call, file, why) {
   const stack = callers();
-  // A test may pull a folder away from under a broker, to play a failing disk or to clean up.
+  // A test may pull a directory away from under a broker, to play a failing disk or to clean up.
   if (stack[0]?.includes(`${tests}/`)) return;
   const error = systemError(code, call, file, why);
   original.appendFileSync(path.join(home, 'violations'), `${[error.message, ...stack.slice(0, 8)].join('\n')}\n`);
   throw error;
 }
 
-/** @type {(call: string, folder: string) => void} */
-function checkIsClosed(call, folder) {
-  if (original.lstatSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
-  const file = openFileIn(folder);
-  if (file !== undefined) violate(call === 'rename' ? 'EPERM' : 'ENOTEMPTY', call, folder, `${file} is open`);
+/** @type {(call: string, directory: string) => void} */
+function checkIsClosed(call, directory) {
+  if (original.lstatSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+  const file = openFileIn(directory);
+  if (file !== undefined) violate(call === 'rename' ? 'EPERM' : 'ENOTEMPTY', call, directory, `${file} is open`);
 }
 
 /** @type {(call: string, given: unknown) => unknown} The path that a call really uses. Throws when there can be none. */
@@ -144,7 +144,7 @@ function check(call, pathCount, given) {
   if (call !== 'rename' && call !== 'rmdir' && call !== 'rm') return args;
   const from = path.resolve(String(args[0]));
   if (!from.startsWith(`${root}/`)) return args;
-  // Files that are still there keep a folder on every system.
+  // Files that are still there keep a directory on every system.
   if (call !== 'rmdir' || namesIn(from).length === 0) checkIsClosed(call, from);
   if (call !== 'rename') return args;
   const to = path.resolve(String(args[1]));

@@ -7,21 +7,21 @@ import { commandName } from '../../../src/local/cluster/processes/command-name.t
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 function makeLauncher(...path: string[]): string {
-  const launcher = join(folder, ...path, 'bin', 'ottla');
+  const launcher = join(directory, ...path, 'bin', 'ottla');
   mkdirSync(dirname(launcher), { recursive: true });
   writeFileSync(launcher, '');
   return launcher;
 }
 
 function link(launcher: string, ...path: string[]): string {
-  const bin = join(folder, ...path);
+  const bin = join(directory, ...path);
   mkdirSync(bin, { recursive: true });
   symlinkSync(launcher, join(bin, 'ottla'));
   return bin;
@@ -33,31 +33,31 @@ const byFullPath = (launcher: string, word = shellWord(launcher)): string => (IS
 test('a global installation is called as ottla', () => {
   const launcher = makeLauncher('lib', 'node_modules', 'ottla');
   const PATH = ['/usr/bin', link(launcher, 'global')].join(delimiter);
-  expect(commandName({ PATH }, folder, launcher)).toBe('ottla');
+  expect(commandName({ PATH }, directory, launcher)).toBe('ottla');
 });
 
-test('ottla in a project is called by its path, because only npm puts its folder on the PATH', () => {
+test('ottla in a project is called by its path, because only npm puts its directory on the PATH', () => {
   const launcher = makeLauncher('project', 'node_modules', 'ottla');
   const PATH = link(launcher, 'project', 'node_modules', '.bin');
-  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
-  expect(commandName({ PATH }, join(folder, 'project'), launcher)).toBe(join('node_modules/.bin/ottla'));
-  expect(commandName({ PATH }, join(folder, 'project', 'test'), launcher)).toBe(join('../node_modules/.bin/ottla'));
+  expect(commandName({ PATH }, directory, launcher)).toBe(byFullPath(launcher));
+  expect(commandName({ PATH }, join(directory, 'project'), launcher)).toBe(join('node_modules/.bin/ottla'));
+  expect(commandName({ PATH }, join(directory, 'project', 'test'), launcher)).toBe(join('../node_modules/.bin/ottla'));
 });
 
 test('a global installation with a .cmd script is called as ottla', () => {
   const launcher = makeLauncher('npm', 'node_modules', 'ottla');
-  writeFileSync(join(folder, 'npm', 'ottla.cmd'), '');
-  expect(commandName({ PATH: join(folder, 'npm') }, folder, launcher)).toBe('ottla');
+  writeFileSync(join(directory, 'npm', 'ottla.cmd'), '');
+  expect(commandName({ PATH: join(directory, 'npm') }, directory, launcher)).toBe('ottla');
 });
 
 test('ottla in the cache of npx is called by its full path, quoted for the shell', () => {
   const launcher = makeLauncher('my cache', '_npx', 'node_modules', 'ottla');
   const PATH = link(launcher, 'my cache', '_npx', 'node_modules', '.bin');
-  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher, `'${launcher}'`));
+  expect(commandName({ PATH }, directory, launcher)).toBe(byFullPath(launcher, `'${launcher}'`));
 });
 
 test('ottla in an archive of Yarn is called through Yarn', () => {
-  expect(commandName({}, folder, makeLauncher('cache', 'ottla-file-1a2b.zip', 'node_modules', 'ottla'))).toBe(
+  expect(commandName({}, directory, makeLauncher('cache', 'ottla-file-1a2b.zip', 'node_modules', 'ottla'))).toBe(
     'yarn ottla',
   );
 });
@@ -65,8 +65,8 @@ test('ottla in an archive of Yarn is called through Yarn', () => {
 test('a clone is called as bin/ottla or by its full path, even if another ottla is on the PATH', () => {
   const launcher = makeLauncher('clone');
   const PATH = link(makeLauncher('other'), 'global');
-  expect(commandName({ PATH }, join(folder, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
-  expect(commandName({ PATH }, folder, launcher)).toBe(byFullPath(launcher));
+  expect(commandName({ PATH }, join(directory, 'clone'), launcher)).toBe(IS_WINDOWS ? 'node bin/ottla' : 'bin/ottla');
+  expect(commandName({ PATH }, directory, launcher)).toBe(byFullPath(launcher));
 });
 
 test('the command of the package for Python is used as it is named', () => {

@@ -55,15 +55,15 @@ test('the live status leaves out a node that was removed from the cluster', () =
   const [first, second] = STATUS.nodes.map(({ node }) => node);
   if (first === undefined || second === undefined) throw new Error('no nodes');
   const spec = { version: 1, clusterId: 'c', nodes: [first, second], replicationFactor: 1, overrides: {} } as const;
-  const folder = createTempDir();
-  const cluster = Cluster.fromSpec(folder, spec, {
+  const directory = createTempDir();
+  const cluster = Cluster.fromSpec(directory, spec, {
     fileSystem: nodeFileSystem,
     clock: systemClock,
     random: systemRandom,
     command: { program: '', args: [] },
   });
   expect(withCurrentProcessStates(STATUS, cluster).nodes.map(({ node }) => node.id)).toEqual([1, 2]);
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');

@@ -5,7 +5,7 @@ import { beforeEach, expect, test, vi } from 'vitest';
 import type { CommandContext } from '../../../src/cli/framework/context.ts';
 import { showOwnStopProgress, showStopProgress } from '../../../src/cli/instances/stop-progress.ts';
 import { STOP_TIMEOUT_MS, stopNode } from '../../../src/local/cluster/processes/termination.ts';
-import { temporaryFolder } from '../../server/log/harness.ts';
+import { temporaryDirectory } from '../../server/log/harness.ts';
 import { ManualClock } from '../../support/clock.ts';
 
 const { alive, bar } = vi.hoisted(() => ({ alive: new Set<number>(), bar: { advanceTo: vi.fn(), stop: vi.fn() } }));
@@ -32,7 +32,7 @@ function setUp() {
     await new Promise((done) => setImmediate(done));
   };
   const start = (pid: number) => {
-    const dataDir = temporaryFolder();
+    const dataDir = temporaryDirectory();
     const node = {
       title: 'node',
       identity: { pid, startedAt: '' },
@@ -99,7 +99,7 @@ test('nodes share one bar, until the last one has stopped', async () => {
 });
 
 test('a node in the foreground shows its own progress', async () => {
-  const [clock, dataDir] = [new ManualClock(), temporaryFolder()];
+  const [clock, dataDir] = [new ManualClock(), temporaryDirectory()];
   const stopped = showOwnStopProgress({ clock } as unknown as CommandContext, dataDir, Promise.resolve());
   clock.advance(1000);
   writeFileSync(join(dataDir, '.shutdown-progress'), JSON.stringify({ steps: 1, flushedLogs: 3, totalLogs: 10 }));

@@ -10,26 +10,26 @@ import type { ComposeService } from '../../../src/local/compose/project/service.
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { withSlashes } from '../../support/system.ts';
 
-/** Writes the YAML texts and the `others` (text by file name) into one folder and reads them as one compose file. */
+/** Writes the YAML texts and the `others` (text by file name) into one directory and reads them as one compose file. */
 function read(
   yamls: readonly string[],
   env: Record<string, string> = {},
   others: Record<string, string> = {},
 ): ComposeFile {
-  const folder = createTempDir();
+  const directory = createTempDir();
   try {
     const paths = yamls.map((yaml, i) => {
-      const path = join(folder, `compose-${i}.yml`);
+      const path = join(directory, `compose-${i}.yml`);
       writeFileSync(path, yaml);
       return path;
     });
     for (const [name, text] of Object.entries(others)) {
-      mkdirSync(dirname(join(folder, name)), { recursive: true });
-      writeFileSync(join(folder, name), text);
+      mkdirSync(dirname(join(directory, name)), { recursive: true });
+      writeFileSync(join(directory, name), text);
     }
     return readComposeFile(paths, nodeFileSystem, env);
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }
 
@@ -139,26 +139,26 @@ services:
     expect(ports).toEqual([{ host: 9093, container: 9092 }]);
     expect(environment).toEqual({ KAFKA_NODE_ID: '1', KAFKA_LOG_RETENTION_MS: '5' });
     expect(isOnHostNetwork).toBe(false);
-    const sameFolder = ({ mounts, ...rest }: ComposeService) => ({ ...rest, mounts: mounts.length });
-    expect(sameFolder(merged('services: { kafka: { image: , ports: } }', ''))).toEqual(sameFolder(merged()));
+    const sameDirectory = ({ mounts, ...rest }: ComposeService) => ({ ...rest, mounts: mounts.length });
+    expect(sameDirectory(merged('services: { kafka: { image: , ports: } }', ''))).toEqual(sameDirectory(merged()));
   });
 
-  test('env files and the project name come from the folder of the first file; later files win', () => {
-    const folder = createTempDir();
+  test('env files and the project name come from the directory of the first file; later files win', () => {
+    const directory = createTempDir();
     try {
-      mkdirSync(join(folder, 'Shop'));
-      mkdirSync(join(folder, 'other'));
-      writeFileSync(join(folder, 'Shop', 'a.env'), 'A=1\nB=1\n');
-      writeFileSync(join(folder, 'Shop', 'b.env'), 'B=2\n');
-      writeFileSync(join(folder, 'Shop', '.env'), 'IMAGE=from-env\n');
-      const paths = [join(folder, 'Shop', 'a.yml'), join(folder, 'other', 'b.yml')];
+      mkdirSync(join(directory, 'Shop'));
+      mkdirSync(join(directory, 'other'));
+      writeFileSync(join(directory, 'Shop', 'a.env'), 'A=1\nB=1\n');
+      writeFileSync(join(directory, 'Shop', 'b.env'), 'B=2\n');
+      writeFileSync(join(directory, 'Shop', '.env'), 'IMAGE=from-env\n');
+      const paths = [join(directory, 'Shop', 'a.yml'), join(directory, 'other', 'b.yml')];
       writeFileSync(paths[0] ?? '', 'services: { kafka: { env_file: a.env } }');
       writeFileSync(paths[1] ?? '', 'services: { kafka: { env_file: [{ path: b.env }], image: $IMAGE } }');
       const { project, services } = readComposeFile(paths, nodeFileSystem, {});
       expect(project).toBe('shop');
       expect(services).toMatchObject([{ image: 'from-env', environment: { A: '1', B: '2' } }]);
     } finally {
-      removeTempDir(folder);
+      removeTempDir(directory);
     }
   });
 });
@@ -239,7 +239,7 @@ services:
     expect(services.map(({ environment }) => environment['A'])).toEqual(['1', '2', '1']);
   });
 
-  test('an included file uses the .env of its own folder', () => {
+  test('an included file uses the .env of its own directory', () => {
     const { services } = read(
       ['include: [kafka/compose.yml, { path: [ui.yml] }]\nservices: { app: { image: app } }'],
       {},
@@ -270,7 +270,7 @@ ${services.join('\n')}
   expect(read([yaml]).services).toHaveLength(300);
 });
 
-test('the project name comes from -p, COMPOSE_PROJECT_NAME, name: or the folder, in this order', () => {
+test('the project name comes from -p, COMPOSE_PROJECT_NAME, name: or the directory, in this order', () => {
   const yaml = 'name: Of.File\nservices: {}';
   expect(read([yaml])).toMatchObject({ project: 'offile', isNamedByUser: false });
   expect(read([yaml], {}, { '.env': 'COMPOSE_PROJECT_NAME=of-env' })).toMatchObject({

@@ -19,22 +19,22 @@ const BITNAMI = 'bitnami/kafka:3.7';
 const besideOpen = (protocol: string) => ({ KAFKA_LISTENERS: `${protocol}://:9092,PLAINTEXT://:9096` });
 const SASL = besideOpen('SASL_PLAINTEXT');
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 function write(files: Readonly<Record<string, string | Buffer>>): void {
   for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), text);
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
   }
 }
 
 function planOf(document: object, existing: readonly ExistingCluster[] = [], names: string[] = []) {
   write({ 'compose.yml': JSON.stringify(document) });
-  return planWithScripts(selectServices(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), names), {
+  return planWithScripts(selectServices(readComposeFile([join(directory, 'compose.yml')], nodeFileSystem, {}), names), {
     random: seededRandom(1),
     existing,
     heldPorts: new Set(),

@@ -9,16 +9,16 @@ export interface MountCase {
   readonly isReadOnly: boolean;
 }
 
-/** Writes a compose file with one service for each case. `folder` is its project's folder. */
-export function writeMountCases(folder: string, home: string): { file: string; cases: MountCase[] } {
+/** Writes a compose file with one service for each case. `directory` is its project's directory. */
+export function writeMountCases(directory: string, home: string): { file: string; cases: MountCase[] } {
   const bind = (source: string, more: object = {}) => ({ type: 'bind', source, target: '/y', ...more });
   const rows: [volume: unknown, source: string, isReadOnly?: true][] = [
-    ['./secrets:/y', join(folder, 'secrets')],
-    ['./secrets/:/y/:ro', join(folder, 'secrets'), true],
-    ['../other:/y:z,ro', join(folder, '../other'), true],
-    ['.:/y', folder],
-    ['.hidden:/y:rw', join(folder, '.hidden')],
-    ['./two words/größe:/x/../y', join(folder, 'two words/größe')],
+    ['./secrets:/y', join(directory, 'secrets')],
+    ['./secrets/:/y/:ro', join(directory, 'secrets'), true],
+    ['../other:/y:z,ro', join(directory, '../other'), true],
+    ['.:/y', directory],
+    ['.hidden:/y:rw', join(directory, '.hidden')],
+    ['./two words/größe:/x/../y', join(directory, 'two words/größe')],
     ['~:/y', home],
     ['~/keys:/y:ro', join(home, 'keys'), true],
     ['/etc/keys:/y', '/etc/keys'],
@@ -30,16 +30,16 @@ export function writeMountCases(folder: string, home: string): { file: string; c
     ['data:/y', 'data'],
     ['data:/y:ro', 'data', true],
     ['/y', ''],
-    [bind('./secrets'), join(folder, 'secrets')],
-    [bind('secrets', { read_only: true }), join(folder, 'secrets'), true],
+    [bind('./secrets'), join(directory, 'secrets')],
+    [bind('secrets', { read_only: true }), join(directory, 'secrets'), true],
     [bind('~/keys', { read_only: 'true' }), join(home, 'keys'), true],
     [bind('C:\\x'), 'C:\\x'],
     [{ type: 'volume', source: 'data', target: '/y' }, 'data'],
     [{ type: 'tmpfs', target: '/y' }, ''],
   ];
   const services = Object.fromEntries(rows.map(([volume], i) => [`s${i}`, { image: 'busybox', volumes: [volume] }]));
-  const file = join(folder, 'compose.yaml');
-  mkdirSync(folder, { recursive: true });
+  const file = join(directory, 'compose.yaml');
+  mkdirSync(directory, { recursive: true });
   writeFileSync(file, JSON.stringify({ name: 'mounts', services, volumes: { data: {} } }));
   return {
     file,
@@ -47,5 +47,5 @@ export function writeMountCases(folder: string, home: string): { file: string; c
   };
 }
 
-/** Names of project folders; Windows has no colons in names. */
-export const PROJECT_FOLDERS = process.platform === 'win32' ? ['shop'] : ['shop', 'shop:2'];
+/** Names of project directories; Windows has no colons in names. */
+export const PROJECT_DIRECTORIES = process.platform === 'win32' ? ['shop'] : ['shop', 'shop:2'];

@@ -5,12 +5,12 @@ import { nodeFileSystem } from '../../../src/common/base/system/files/file-syste
 import { hostPathOf, mountOf } from '../../../src/local/compose/document/mounts.ts';
 import { readComposeFile } from '../../../src/local/compose/project/file.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
-import { PROJECT_FOLDERS, writeMountCases } from './mount-cases.ts';
+import { PROJECT_DIRECTORIES, writeMountCases } from './mount-cases.ts';
 
 const root = createTempDir();
 afterAll(() => removeTempDir(root));
 
-test.each(PROJECT_FOLDERS)('the mounts of a project in the folder %s are resolved as by Docker', (name) => {
+test.each(PROJECT_DIRECTORIES)('the mounts of a project in the directory %s are resolved as by Docker', (name) => {
   const home = join(root, 'home');
   const { file, cases } = writeMountCases(join(root, name), home);
   const { services } = readComposeFile([file], nodeFileSystem, { HOME: home, USERPROFILE: home });

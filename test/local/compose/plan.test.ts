@@ -25,12 +25,12 @@ async function plan(
   yaml: string,
   { env = {}, former: existing = [], select = [], served = [], profiles = [] }: Surroundings = {},
 ) {
-  const folder = createTempDir();
+  const directory = createTempDir();
   try {
-    writeFileSync(join(folder, 'docker-compose.yml'), yaml);
-    mkdirSync(join(folder, 'scripts'));
-    writeFileSync(join(folder, 'scripts', 'create.sh'), 'kafka-topics --create --topic of-script');
-    const file = readComposeFile([join(folder, 'docker-compose.yml')], nodeFileSystem, env, { profiles });
+    writeFileSync(join(directory, 'docker-compose.yml'), yaml);
+    mkdirSync(join(directory, 'scripts'));
+    writeFileSync(join(directory, 'scripts', 'create.sh'), 'kafka-topics --create --topic of-script');
+    const file = readComposeFile([join(directory, 'docker-compose.yml')], nodeFileSystem, env, { profiles });
     return await planWithScripts(selectServices(file, select, served), {
       random: seededRandom(existing.length + 1),
       existing,
@@ -39,7 +39,7 @@ async function plan(
       fileSystem: nodeFileSystem,
     });
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }
 
@@ -373,7 +373,7 @@ describe('clusters of one file', () => {
   test.each([
     ['KRaft', 'CONTROLLER_QUORUM_VOTERS', ['1@a:1', '1@b:1', '1@c:1,2@d:1', '1@c:1,2@d:1'], ['a', 'b', 'c,d']],
     ['ZooKeeper', 'ZOOKEEPER_CONNECT', ['z1:2181', 'z1:2181,z2:2181', 'z3:2181', 'z3:2181'], ['a,b', 'c,d']],
-    ['folders of a ZooKeeper', 'ZOOKEEPER_CONNECT', ['z:1/one', 'z:1/two', 'z:1/two', 'z:1'], ['a', 'b,c', 'd']],
+    ['directories of a ZooKeeper', 'ZOOKEEPER_CONNECT', ['z:1/one', 'z:1/two', 'z:1/two', 'z:1'], ['a', 'b,c', 'd']],
     ['host network', 'CONTROLLER_QUORUM_VOTERS', Array(4).fill('1@localhost:1,2@localhost:2'), ['a,b,c,d']],
     ['no quorum setting', 'NUM_PARTITIONS', ['1', '1', '1', '1'], ['a', 'b', 'c', 'd']],
   ])('are separated by their quorum: %s', async (_, variable, values, expected) => {

@@ -39,7 +39,7 @@ export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
 export function clusters(clock = systemClock) {
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
-  const folders: string[] = [];
+  const directories: string[] = [];
   afterEach(async () => {
     for (const connection of connections.splice(0)) connection.close();
     // Brokers first: their shutdown needs a controller.
@@ -47,7 +47,7 @@ export function clusters(clock = systemClock) {
     opened.clear();
     await Promise.all(nodes.filter(({ node }) => node.roles.has('broker')).map((node) => node.close()));
     await Promise.all(nodes.map((node) => node.close()));
-    for (const folder of folders.splice(0)) removeTempDir(folder);
+    for (const directory of directories.splice(0)) removeTempDir(directory);
   });
 
   /**
@@ -55,8 +55,8 @@ export function clusters(clock = systemClock) {
    * @param isStatic true when controller.quorum.voters names the controllers (kraft.version 0)
    */
   const plan = async (nodes: readonly TestNode[], isStatic = false) => {
-    const folder = createTempDir();
-    folders.push(folder);
+    const directory = createTempDir();
+    directories.push(directory);
     const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
     // A stopped node stays in the metadata. With port 0, a broker of another test could get its port, and answer in its place.
     const ports = new Map<number, number>();
@@ -76,7 +76,7 @@ export function clusters(clock = systemClock) {
           listeners: [...broker, ...controller].join(','),
           'controller.listener.names': 'CONTROLLER',
           ...(isStatic ? { 'controller.quorum.voters': voters } : { 'controller.quorum.bootstrap.servers': servers }),
-          'log.dirs': join(folder, String(id)),
+          'log.dirs': join(directory, String(id)),
           ...QUICK,
           ...properties,
         }),
@@ -98,7 +98,7 @@ export function clusters(clock = systemClock) {
         await until('the broker sees itself unfenced', () => server.view.metadata.brokers.get(id)?.fenced === false);
       return server;
     };
-    return { start, ports, folder };
+    return { start, ports, directory };
   };
 
   /** Starts all nodes at once. Returns them by id, when they know each other. */

@@ -31,11 +31,11 @@ import {
 import type { KafkaConnection } from '../../support/raw-client.ts';
 import { brokers } from './harness.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
-// Later hooks run first, so the brokers close before their folders are removed.
+// Later hooks run first, so the brokers close before their directories are removed.
 const { start, connect } = brokers();
 
 const config = { 'offsets.topic.num.partitions': 1, 'group.consumer.assignment.interval.ms': 0 };
@@ -67,7 +67,7 @@ async function describe(connection: KafkaConnection, includeAuthorizedOperations
 
 test('a member joins, is described, and is still a member after a restart', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-'));
-  folders.push(dataDir);
+  directories.push(dataDir);
   const broker = await start({ dataDir, topics: ['t'], config });
   const connection = await connect(broker);
   await findCoordinator(connection);

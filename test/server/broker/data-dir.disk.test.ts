@@ -1,5 +1,5 @@
 /**
- * Goal: a damaged file in the data folder affects only the data that it belongs to: other partitions are served, nothing is
+ * Goal: a damaged file in the data directory affects only the data that it belongs to: other partitions are served, nothing is
  * deleted, and the broker says what is wrong.
  */
 
@@ -53,7 +53,7 @@ describe('a log whose partition.metadata is damaged', () => {
   });
 
   test('is set aside by a follower, which copies the records again from the leader', async () => {
-    const { start: startNode, folder } = await plan(THREE_COMBINED);
+    const { start: startNode, directory } = await plan(THREE_COMBINED);
     const nodes = await Promise.all([1, 2, 3].map(startNode));
     const connection = await connectTo(nodes[0] as BrokerServer);
     const topics = [{ name: 't', assignments: [{ partitionIndex: 0, brokerIds: [1, 2, 3] }] }];
@@ -62,7 +62,7 @@ describe('a log whose partition.metadata is damaged', () => {
     await settle(nodes);
     await produceBatch(connection, 't', 0, ['a', 'b']);
     await nodes[2]?.close();
-    const own = join(folder, '3');
+    const own = join(directory, '3');
     writeFileSync(join(own, 't-0', 'partition.metadata'), '');
 
     const again = await startNode(3);
@@ -92,8 +92,8 @@ describe('the metadata log of the only controller', () => {
     async (_what, damage) => {
       const dataDir = createTempDir();
       const copy = createTempDir();
-      const folder = join(dataDir, '__cluster_metadata-0');
-      const path = join(folder, '00000000000000000000.log');
+      const directory = join(dataDir, '__cluster_metadata-0');
+      const path = join(directory, '00000000000000000000.log');
       try {
         const first = await start({ dataDir, topics: ['t', 'other'] });
         await produceBatch(await connect(first), 't', 0, ['a']);
@@ -103,8 +103,8 @@ describe('the metadata log of the only controller', () => {
         writeFileSync(join(copy, '__cluster_metadata-0', '00000000000000000000.log'), damage(Buffer.from(whole)));
         expect(await readAll(await connect(await start({ dataDir: copy })), 't', 0)).toEqual(['a']);
 
-        for (const name of readdirSync(folder))
-          if (/^0*[1-9]\d*-\d+\.checkpoint$/.test(name)) rmSync(join(folder, name));
+        for (const name of readdirSync(directory))
+          if (/^0*[1-9]\d*-\d+\.checkpoint$/.test(name)) rmSync(join(directory, name));
         writeFileSync(path, damage(Buffer.from(whole)));
         await expect(start({ dataDir })).rejects.toThrow(
           /00000000000000000000\.log .* byte \d+: the metadata .* no other/,

@@ -35,15 +35,15 @@ import { until } from '../../support/wait.ts';
 import { brokers } from './harness.ts';
 
 const { start, connect } = brokers();
-const folders: string[] = [];
+const directories: string[] = [];
 afterAll(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
 
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-test-'));
-  folders.push(folder);
-  return folder;
+function newDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'ottla-test-'));
+  directories.push(directory);
+  return directory;
 }
 
 const TOPIC = 2;
@@ -73,7 +73,7 @@ async function committedOffset(connection: KafkaConnection, groupId: string): Pr
 
 describe('a restart', () => {
   test('keeps records, topics, configs, offsets and the cluster id', async () => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     const first = await start({ dataDir, topics: [{ name: 't', partitions: 2 }, 'other'] });
     const connection = await connect(first);
     await produceBatch(connection, 't', 0, ['a', 'b']);
@@ -107,7 +107,7 @@ describe('a restart', () => {
 
   // Found by the crash test: after one read error the groups were missing until the next election.
   test('reads the groups again after a read error of the disk', async () => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     const config = { 'offsets.topic.num.partitions': 1 };
     const first = await start({ dataDir, topics: ['t'], config });
     await commitOffset(await connect(first), 'group', 7);
@@ -121,8 +121,8 @@ describe('a restart', () => {
     read.mockRestore();
   });
 
-  test('a folder is formatted as Kafka formats it', async () => {
-    const dataDir = newFolder();
+  test('a directory is formatted as Kafka formats it', async () => {
+    const dataDir = newDirectory();
     const broker = await start({ dataDir, clusterId: 'my-own-cluster' });
     const lines = readFileSync(join(dataDir, 'meta.properties'), 'utf8').split('\n');
     expect(lines[0]).toBe('#');
@@ -145,15 +145,15 @@ describe('a broker does not start', () => {
     await expect(start(options)).rejects.toMatchObject({ errorName });
   };
 
-  test('on a folder that another broker uses', async () => {
-    const dataDir = newFolder();
+  test('on a directory that another broker uses', async () => {
+    const dataDir = newDirectory();
     await start({ dataDir });
     await refused({ dataDir }, /in use|is using this directory/, 'KAFKA_STORAGE_ERROR');
   });
 
-  test('on a port that is in use; its folder can be used again afterwards', async () => {
+  test('on a port that is in use; its directory can be used again afterwards', async () => {
     const { port } = await start();
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     await refused(
       { dataDir, port },
       new RegExp(`cannot listen on localhost:${port}: the port is in use`),
@@ -162,8 +162,8 @@ describe('a broker does not start', () => {
     await start({ dataDir });
   });
 
-  test('on the folder of another node or cluster', async () => {
-    const dataDir = newFolder();
+  test('on the directory of another node or cluster', async () => {
+    const dataDir = newDirectory();
     await (await start({ dataDir, clusterId: 'mine' })).close();
     await refused({ dataDir, config: { 'node.id': 5 } }, /belongs to node 1, but node.id is 5/, 'INVALID_CONFIG');
     await refused(
@@ -174,7 +174,7 @@ describe('a broker does not start', () => {
   });
 
   test('with the directories of two clusters, it names the second one for deletion', async () => {
-    const parent = newFolder();
+    const parent = newDirectory();
     for (const clusterId of ['mine', 'yours'])
       await (await start({ dataDir: join(parent, clusterId), clusterId })).close();
     rmSync(join(parent, 'yours/__cluster_metadata-0'), { recursive: true });
@@ -191,17 +191,17 @@ describe('a broker does not start', () => {
       /directory.id must be a UUID, received "x"/,
     ],
   ])('on a meta.properties with %s', async (_what, content, message) => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     writeFileSync(join(dataDir, 'meta.properties'), content);
     await refused({ dataDir }, message, 'INVALID_CONFIG');
   });
 
-  test('on a path that is not writable or not a folder', async () => {
-    const file = join(newFolder(), 'file');
+  test('on a path that is not writable or not a directory', async () => {
+    const file = join(newDirectory(), 'file');
     writeFileSync(file, '');
     await refused({ dataDir: file }, /is not a directory/, 'KAFKA_STORAGE_ERROR');
     if (IS_WINDOWS || process.getuid?.() === 0) return;
-    const readOnly = join(newFolder(), 'read-only');
+    const readOnly = join(newDirectory(), 'read-only');
     mkdirSync(readOnly);
     chmodSync(readOnly, 0o500);
     await refused({ dataDir: readOnly }, /is not writable/, 'KAFKA_STORAGE_ERROR');

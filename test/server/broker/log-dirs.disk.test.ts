@@ -31,8 +31,8 @@ const RECORDS = ['a', 'b'].map((letter) => letter.repeat(1000));
 let nodeCount = 0;
 
 function newDirs(): [string, string, string] {
-  const folder = join(root, String(nodeCount++));
-  return [join(folder, 'a'), join(folder, 'b'), join(folder, 'c')];
+  const directory = join(root, String(nodeCount++));
+  return [join(directory, 'a'), join(directory, 'b'), join(directory, 'c')];
 }
 
 function lone(properties: Record<string, string>): TestNode {

@@ -22,9 +22,9 @@ import { until } from '../../support/wait.ts';
 import { clusters, settle, type TestNode, THREE_COMBINED } from './cluster-harness.ts';
 
 const { plan, connect } = clusters();
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
 const STORAGE_ERROR = 'produce failed with 56';
@@ -32,9 +32,9 @@ const HEARTBEATS = { 'broker.heartbeat.interval.ms': '100' };
 
 /** A node with two data dirs, of which the second one can fail. */
 function withTwoDirs(node: TestNode): { node: TestNode; first: string; second: string; disk: FailingDisk } {
-  const folder = createTempDir();
-  folders.push(folder);
-  const [first, second] = [join(folder, 'first'), join(folder, 'second')];
+  const directory = createTempDir();
+  directories.push(directory);
+  const [first, second] = [join(directory, 'first'), join(directory, 'second')];
   const disk = failingDisk(second);
   const properties = { ...HEARTBEATS, 'log.dirs': `${first},${second}` };
   return { node: { ...node, properties, environment: { fileSystem: disk.fileSystem } }, first, second, disk };
@@ -128,15 +128,15 @@ describe('a broker with two data dirs', () => {
   });
 
   test('stops when the one with the metadata log fails, and says why', async () => {
-    const folder = createTempDir();
-    folders.push(folder);
-    const first = join(folder, 'first');
+    const directory = createTempDir();
+    directories.push(directory);
+    const first = join(directory, 'first');
     const disk = failingDisk(first);
     const errors: unknown[] = [];
     const { start } = await plan([
       {
         ...LONE,
-        properties: { 'log.dirs': `${first},${join(folder, 'second')}` },
+        properties: { 'log.dirs': `${first},${join(directory, 'second')}` },
         environment: { fileSystem: disk.fileSystem },
         onFatal: (error) => errors.push(error),
       },
@@ -185,9 +185,9 @@ test('other brokers lead the partitions of a failed data dir, and producers with
 });
 
 test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', async () => {
-  const folder = createTempDir();
-  folders.push(folder);
-  const disk = failingDisk(join(folder, 'data-loss-checkpoint.tmp'));
+  const directory = createTempDir();
+  directories.push(directory);
+  const disk = failingDisk(join(directory, 'data-loss-checkpoint.tmp'));
   const errors: unknown[] = [];
   // Both brokers must stay unfenced, also on a busy machine.
   const { start } = await plan([
@@ -195,7 +195,7 @@ test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', 
     {
       id: 2,
       roles: 'broker',
-      properties: { 'log.dirs': folder },
+      properties: { 'log.dirs': directory },
       environment: { fileSystem: disk.fileSystem },
       onFatal: (error) => errors.push(error),
     },
@@ -211,5 +211,5 @@ test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', 
   const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(['b']) }] }];
   connection.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 30_000, topicData }).catch(() => {});
   await until('the owner hears of it', () => errors.length > 0);
-  expect(errors.map(String)).toEqual([expect.stringContaining(folder)]);
+  expect(errors.map(String)).toEqual([expect.stringContaining(directory)]);
 });

@@ -25,7 +25,7 @@ import { seedsOf } from '../../support/seeds.ts';
 import { sendRawRequest, sendUntilSuccess } from '../../support/side-by-side.ts';
 import { skipTime } from '../../support/skip-time.ts';
 import { NEVER_MS, until } from '../../support/wait.ts';
-import { temporaryFolder } from '../log/harness.ts';
+import { temporaryDirectory } from '../log/harness.ts';
 import { clusters } from './cluster-harness.ts';
 import { brokers } from './harness.ts';
 
@@ -288,7 +288,7 @@ test('the test API reads, compacts and restores records without timestamps', asy
 });
 
 test("a group's status ignores the commit time that its client sets, also after a restart", async () => {
-  const dataDir = temporaryFolder();
+  const dataDir = temporaryDirectory();
   const { broker, connection } = await withTopic({ dataDir });
   await produceBatch(connection, 't', 0, ['a', 'b']);
   await commit(connection, broker.bootstrapServers, Date.now() * 1000);

@@ -25,7 +25,7 @@ afterEach(() => nodes.close());
 
 async function start(isLikeKafka = false) {
   const { server, open: address } = await nodes.start(
-    { listeners: 'PLAINTEXT://localhost:0', 'log.dirs': nodes.folder },
+    { listeners: 'PLAINTEXT://localhost:0', 'log.dirs': nodes.directory },
     { environment: { leniencies: lenienciesOf(isLikeKafka) } },
   );
   const connection = await connectTo(address);

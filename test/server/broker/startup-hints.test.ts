@@ -92,11 +92,11 @@ describe.each([
   test.each(Object.entries(DAMAGE).slice(0, isAll ? undefined : 2))(
     'with %s accepts records, at once or after following its hint',
     async (_name, damage) => {
-      const { start, folder } = await plan(nodes, isStatic);
+      const { start, directory: rootDir } = await plan(nodes, isStatic);
       const [first, ...others] = await Promise.all([start(1), ...nodes.slice(1).map(({ id }) => start(id))]);
       await expectRecordsAccepted(first, 'old');
       await first.close();
-      const directory = join(folder, '1');
+      const directory = join(rootDir, '1');
       damage(directory);
       const second = await start(1).catch((error: unknown) => {
         follow(messageOf(error), directory);
@@ -109,9 +109,9 @@ describe.each([
 });
 
 test('the directory of a static quorum is rejected without its voters', async () => {
-  const { start, folder } = await plan(SINGLE, true);
+  const { start, directory } = await plan(SINGLE, true);
   await (await start(1)).close();
-  await expect(startBroker({ dataDir: join(folder, '1') })).rejects.toThrow('its former controller.quorum.voters');
+  await expect(startBroker({ dataDir: join(directory, '1') })).rejects.toThrow('its former controller.quorum.voters');
   await expectRecordsAccepted(await start(1), 'new');
 });
 
@@ -124,7 +124,7 @@ describe.each([
     ['shorter', 0, 30, 0],
     ['of a later epoch', 0, 30, 2],
   ])('that is %s fails, and joins without that log', async (_name, oldCount, newCount, restartCount) => {
-    const { start, folder } = await plan([...SEPARATE, { id: 3, roles: 'broker' }], true);
+    const { start, directory: rootDir } = await plan([...SEPARATE, { id: 3, roles: 'broker' }], true);
     const create = (topic: string, count: number, { bootstrapServers: address }: BrokerServer) =>
       ottla(`topics create ${topic} -p ${count + 1}`, { address });
     for (let i = 0; i < restartCount; i++) await (await start(2)).close();
@@ -132,8 +132,8 @@ describe.each([
     await create('old', oldCount, broker);
     await broker.close();
     await controller.close();
-    const directory = join(folder, '1');
-    remove(join(folder, '2'), ...filesOf(directory, unwritten));
+    const directory = join(rootDir, '1');
+    remove(join(rootDir, '2'), ...filesOf(directory, unwritten));
     await start(2);
     await create('other', newCount, await start(3));
 
@@ -148,9 +148,9 @@ describe.each([
 });
 
 test('an only controller never replaces its lost metadata log unasked', async () => {
-  const { start, folder } = await plan(SINGLE);
+  const { start, directory } = await plan(SINGLE);
   await (await start(1)).close();
-  remove(join(folder, '1', LOG));
+  remove(join(directory, '1', LOG));
   for (let i = 0; i < 2; i++) await expect(start(1)).rejects.toThrow('no other controller has it');
 });
 
@@ -164,7 +164,7 @@ test('a broker with only the snapshot of an earlier cluster fails, although the 
       write: (frame: Buffer) => (dropsFetches && frame.readInt16BE(API_KEY_AT) === FETCH) || write(frame),
     });
   };
-  const { start, folder } = await plan(
+  const { start, directory } = await plan(
     [
       { id: 1, roles: 'broker', environment: { connector } },
       { id: 2, roles: 'controller' },
@@ -177,7 +177,7 @@ test('a broker with only the snapshot of an earlier cluster fails, although the 
   await settle([controller, broker]);
   await broker.close();
   await controller.close();
-  remove(join(folder, '2'), ...filesOf(join(folder, '1'), /\.log$/));
+  remove(join(directory, '2'), ...filesOf(join(directory, '1'), /\.log$/));
   dropsFetches = true;
   await start(2);
   const other = await start(3);

@@ -34,9 +34,9 @@ test('a broker whose data is removed at its end never syncs', async () => {
 
 test.each([
   ['dataDir', (dataDir: string) => ({ dataDir })],
-  ['log.dirs', (folder: string) => ({ config: { 'log.dirs': `${folder}/a,${folder}/b` } })],
+  ['log.dirs', (directory: string) => ({ config: { 'log.dirs': `${directory}/a,${directory}/b` } })],
 ])('a broker that keeps data in %s syncs', async (_, optionsFor) => {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  expect(await syncsOf(optionsFor(folder))).toBeGreaterThan(0);
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  expect(await syncsOf(optionsFor(directory))).toBeGreaterThan(0);
 });

@@ -1,6 +1,6 @@
 /**
- * Goal: a topic is created exactly when the disk can give it folders of its own; a refusal names the reason. The tests ask the
- * disk of the temporary folder what it can do, so they hold on every system and on the strict disk.
+ * Goal: a topic is created exactly when the disk can give it directories of its own; a refusal names the reason. The tests ask the
+ * disk of the temporary directory what it can do, so they hold on every system and on the strict disk.
  */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -86,7 +86,7 @@ test('a topic that is refused for another reason does not take its name', async 
   expect(topics.map(({ errorCode }) => errorCode)).toEqual([ErrorCode.INVALID_PARTITIONS, ErrorCode.NONE]);
 });
 
-test('the folders of internal topics are theirs before they exist', async () => {
+test('the directories of internal topics are theirs before they exist', async () => {
   const { connection } = await withTopic();
   const names = ['__CLUSTER_METADATA', '__Consumer_Offsets', '__Transaction_State', '__Share_Group_State'];
   expect(await create(connection, names)).toEqual(names.map((name) => besides(name.toLowerCase())));
@@ -123,7 +123,7 @@ test('a deleted topic can be followed at once by one with other letter case', as
   expect(await readAll(connection, 'T', 0)).toEqual(['T']);
 });
 
-test('the names of devices are refused where they cannot be folders, and the test of the disk leaves nothing', async () => {
+test('the names of devices are refused where they cannot be directories, and the test of the disk leaves nothing', async () => {
   const { broker, connection } = await withTopic();
   const devices = ['con.x', 'nul.events', 'COM1.a', 'Lpt9.b.c', 'aux.', 'prn.1'];
   const reasonOf = (name: string) => `which Windows reserves for the device ${name.split('.')[0]?.toUpperCase()}`;
@@ -136,8 +136,8 @@ test('the names of devices are refused where they cannot be folders, and the tes
   expect(readdirSync(broker.dataDir).filter((name) => name.includes('probe'))).toEqual([]);
 });
 
-// Windows allows paths of 32767 characters, but then cannot work in such a folder.
-test.skipIf(IS_WINDOWS)('in a deep data folder only names that leave room are taken', async () => {
+// Windows allows paths of 32767 characters, but then cannot work in such a directory.
+test.skipIf(IS_WINDOWS)('in a deep data directory only names that leave room are taken', async () => {
   const maxPathLength = process.platform === 'darwin' ? 1023 : 4095;
   let dataDir = root;
   while (dataDir.length < maxPathLength - 200) dataDir = join(dataDir, 'd'.repeat(20));
@@ -159,7 +159,7 @@ test.skipIf(IS_WINDOWS)('in a deep data folder only names that leave room are ta
   ]);
   await remove(connection, longest);
   const isDeleted = (name: string): boolean => name.startsWith(`${longest}-0.`);
-  const deleted = await until('the folder is renamed', () => readdirSync(dataDir).find(isDeleted));
+  const deleted = await until('the directory is renamed', () => readdirSync(dataDir).find(isDeleted));
   // The limit is exact: the longest file of a log just fits.
   const file = join(dataDir, deleted, '00000000000000000000.timeindex.cleaned.deleted');
   expect([canWrite(file), canWrite(`${file}x`)]).toEqual([true, false]);

@@ -24,7 +24,7 @@ async function deleteTopic(connection: KafkaConnection, name: string): Promise<n
   return responses[0]?.errorCode;
 }
 
-test('a deleted topic is gone at once: its folder is renamed, fetches end, and it can be created again', async () => {
+test('a deleted topic is gone at once: its directory is renamed, fetches end, and it can be created again', async () => {
   const { broker, connection } = await withTopic();
   await produceBatch(connection, 't', 0, ['old']);
   const waiting = (await connect(broker)).send(fetchRequest, fetchResponse, 11, {

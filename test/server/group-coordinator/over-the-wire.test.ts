@@ -21,11 +21,11 @@ import type { KafkaConnection } from '../../support/raw-client.ts';
 import { brokers } from '../broker/harness.ts';
 import { joinRequest } from './members.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
-// Later hooks run first, so the brokers close before their folders are removed.
+// Later hooks run first, so the brokers close before their directories are removed.
 const { start, connect } = brokers();
 
 const config = { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 2 };
@@ -71,7 +71,7 @@ test('the coordinator of a share partition can be found from version 6 on', asyn
 
 test('a stable group and its offsets survive a restart of the broker', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-groups-'));
-  folders.push(dataDir);
+  directories.push(dataDir);
   const first = await start({ dataDir, config, topics: [{ name: 'orders', partitions: 2 }] });
   const connection = await connect(first);
   await coordinatorOf(connection);

@@ -16,7 +16,7 @@ function logWith(offsets: readonly number[]) {
   const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
   disk.makeDirectory('/data');
   disk.writeFileAtomically('/data/meta.properties', `directory.id=${ID}\n`);
-  const { environment } = setUp({ fileSystem: disk, folder: '/data' });
+  const { environment } = setUp({ fileSystem: disk, dataDir: '/data' });
   const start = () => LogManager.open({ directories: ['/data'], configOf: () => DEFAULT_LOG_CONFIG, environment });
   const manager = start();
   const log = manager.getOrCreate('t', 0, ID);

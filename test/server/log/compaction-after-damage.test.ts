@@ -22,7 +22,7 @@ afterEach(() => manager.abandon());
 
 function open(disk: SimulatedFileSystem): PartitionLog {
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
-  const environment = { ...setUp({ fileSystem: disk, folder: '/data' }).environment, logger };
+  const environment = { ...setUp({ fileSystem: disk, dataDir: '/data' }).environment, logger };
   manager = LogManager.open({ directories: ['/data'], configOf: () => CONFIG, environment });
   const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
   log.updateHighWatermark(log.logEndOffset);

@@ -17,7 +17,7 @@ import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { T0 } from '../../support/batches.ts';
-import { setUp, temporaryFolder, untilNamesAreFree } from './harness.ts';
+import { setUp, temporaryDirectory, untilNamesAreFree } from './harness.ts';
 
 const CONFIG = { cleanupPolicy: ['compact'] as const, deleteRetentionMs: 1000 };
 const UNVERIFIED = { verifyTransactions: () => false };
@@ -260,18 +260,18 @@ describe('compaction', () => {
   });
 });
 
-function formattedFolder(): string {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'meta.properties'), 'directory.id=nKK84nrPS5uyX13XK4QTZg\n');
-  return folder;
+function formattedDirectory(): string {
+  const directory = temporaryDirectory();
+  writeFileSync(join(directory, 'meta.properties'), 'directory.id=nKK84nrPS5uyX13XK4QTZg\n');
+  return directory;
 }
 
 describe('the cleaner', () => {
   test('compacts the logs that are dirty enough, and stores the offset that it reached', async () => {
-    const folder = formattedFolder();
+    const directory = formattedDirectory();
     const { environment, clock } = setUp();
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG });
-    const manager = LogManager.open({ directories: [folder], configOf, environment });
+    const manager = LogManager.open({ directories: [directory], configOf, environment });
     manager.start();
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
     for (let i = 0; i < 5; i++) add(log, rows(['a', `${i}`])());
@@ -283,20 +283,20 @@ describe('the cleaner', () => {
         return recordsOf(log);
       })
       .toEqual(['4 a=4']);
-    await expect.poll(() => readFileSync(join(folder, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
+    await expect.poll(() => readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
     manager.close(1);
-    const next = LogManager.open({ directories: [folder], configOf, environment });
+    const next = LogManager.open({ directories: [directory], configOf, environment });
     expect(next.cleaner.checkpointOf(next.get('t', 0) ?? log)).toBe(5);
     next.close(2);
   });
 
   // Logs are opened before the metadata is read, so their cleanup policies are not known yet.
   test('a kill at any step loses no key, although the next start does not know that the topic is compacted', () => {
-    const folder = formattedFolder();
+    const directory = formattedDirectory();
     const kills: string[] = [];
     const atKill = (): void => {
-      const copy = temporaryFolder();
-      cpSync(folder, copy, { recursive: true });
+      const copy = temporaryDirectory();
+      cpSync(directory, copy, { recursive: true });
       rmSync(join(copy, '.lock'));
       kills.push(copy);
     };
@@ -310,7 +310,7 @@ describe('the cleaner', () => {
     const first = setUp({ fileSystem });
     // Segments that are too large to be merged keep the offset gaps between them.
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG, segmentBytes: 100 });
-    const manager = LogManager.open({ directories: [folder], configOf, environment: first.environment });
+    const manager = LogManager.open({ directories: [directory], configOf, environment: first.environment });
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
     for (const key of ['x', 'y', 'z']) {
       add(log, rows([key, '1'])());
@@ -337,7 +337,7 @@ describe('the cleaner', () => {
 
   /** Compacts a log on a disk that does `step` renames and refuses the next; undefined when there was no next one. */
   function compactOnBadDisk(code: string, step: number) {
-    const folder = formattedFolder();
+    const directory = formattedDirectory();
     let renamesLeft = Number.POSITIVE_INFINITY;
     const rename: FileSystem['rename'] = (from, to) => {
       if (renamesLeft-- === 0) throw Object.assign(new Error(`${code}: rename '${from}'`), { code });
@@ -345,7 +345,7 @@ describe('the cleaner', () => {
     };
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG });
     const open = (environment = setUp().environment) =>
-      LogManager.open({ directories: [folder], configOf, environment });
+      LogManager.open({ directories: [directory], configOf, environment });
     const { environment } = setUp({ fileSystem: { ...nodeFileSystem, rename } });
     const manager = open(environment);
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
@@ -438,10 +438,10 @@ describe('the cleaner', () => {
   });
 
   test('a stop during a compaction removes its unfinished files', async () => {
-    const folder = formattedFolder();
+    const directory = formattedDirectory();
     const { environment, clock } = setUp();
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG });
-    const manager = LogManager.open({ directories: [folder], configOf, environment });
+    const manager = LogManager.open({ directories: [directory], configOf, environment });
     manager.start();
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
     for (let i = 0; i < 5; i++) add(log, rows(['a', `${i}`])());
@@ -455,20 +455,20 @@ describe('the cleaner', () => {
     manager.close(1);
     await untilNamesAreFree(environment);
     expect(readdirSync(log.directory).filter((name) => name.includes('.cleaned'))).toEqual([]);
-    const next = LogManager.open({ directories: [folder], configOf, environment });
+    const next = LogManager.open({ directories: [directory], configOf, environment });
     expect(recordsOf(next.get('t', 0) ?? log)).toHaveLength(5);
     next.close(2);
   });
 
   // Found by the crash test: the broker logged that the log could not be compacted.
   test('deleting a topic during its compaction logs no error, and the other topics are compacted', async () => {
-    const folder = formattedFolder();
+    const directory = formattedDirectory();
     const { environment, clock } = setUp();
     const loggedLines: string[] = [];
     const keepLine = (message: string) => loggedLines.push(message);
     const logger = { ...silentLogger, warn: keepLine, error: keepLine };
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG });
-    const manager = LogManager.open({ directories: [folder], configOf, environment: { ...environment, logger } });
+    const manager = LogManager.open({ directories: [directory], configOf, environment: { ...environment, logger } });
     manager.start();
     const [gone, stays] = ['gone', 'stays'].map((topic) => manager.getOrCreate(topic, 0, '_EkOrYngTSyEGigPJ1IRkg'));
     if (gone === undefined || stays === undefined) throw new Error('no logs');

@@ -20,7 +20,7 @@ function filledLog(config: Partial<LogConfig> = {}, seed = 1) {
   disk.makeDirectory('/data');
   disk.writeFileAtomically('/data/meta.properties', `directory.id=${ID}\n`);
   const start = () => {
-    const { environment, clock } = setUp({ fileSystem: disk, folder: '/data' });
+    const { environment, clock } = setUp({ fileSystem: disk, dataDir: '/data' });
     const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...config });
     const manager = LogManager.open({ directories: ['/data'], configOf, environment });
     return { manager, clock, log: manager.getOrCreate('t', 0, ID) };

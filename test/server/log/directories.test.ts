@@ -1,5 +1,5 @@
 /**
- * Goal: a partition gets only a folder that is its own and that the disk can have. A folder is renamed only when its files are
+ * Goal: a partition gets only a directory that is its own and that the disk can have. A directory is renamed only when its files are
  * closed, and another program that holds a file only delays that.
  */
 import { describe, expect, test } from 'vitest';
@@ -47,12 +47,12 @@ function machine() {
   const environment = { fileSystem, clock, random, logger, filePool: new FilePool(disk) };
   const start = (more: Partial<LogManagerOptions> = {}) =>
     LogManager.open({ directories: ['/a', '/b'], configOf: () => DEFAULT_LOG_CONFIG, environment, ...more });
-  const folders = (directory = '/a'): string[] =>
+  const directories = (directory = '/a'): string[] =>
     disk
       .list(directory)
       .filter((name) => disk.isDirectory(`${directory}/${name}`))
       .map((name) => name.replace(/\.[0-9a-f]{32}/, ''));
-  return { clock, disk, environment, start, folders, warnings, openFiles };
+  return { clock, disk, environment, start, directories, warnings, openFiles };
 }
 
 function logWithRecord(manager: LogManager): PartitionLog {
@@ -61,7 +61,7 @@ function logWithRecord(manager: LogManager): PartitionLog {
   return log;
 }
 
-test.each([0, 1])('a log does not open the folder of another topic with %i records, nor change it', (count) => {
+test.each([0, 1])('a log does not open the directory of another topic with %i records, nor change it', (count) => {
   const { disk, environment, start } = machine();
   const manager = start();
   const log = count === 0 ? manager.getOrCreate('t', 0, TOPIC_ID, '/a') : logWithRecord(manager);
@@ -75,7 +75,7 @@ test.each([0, 1])('a log does not open the folder of another topic with %i recor
   expect(contentsOf(log)).toHaveLength(count);
 });
 
-test('a disk with short names gets only partitions whose folders can also be deleted and moved', () => {
+test('a disk with short names gets only partitions whose directories can also be deleted and moved', () => {
   const { disk, start } = machine();
   const fileSizeBytes = disk.fileSizeBytes.bind(disk);
   disk.fileSizeBytes = (path) => {
@@ -101,35 +101,35 @@ test('the longest valid name leaves room for 100000 partitions', () => {
   );
 });
 
-test.each(['delete', 'stray'])('a folder becomes -%s only after its sync, and a new log waits for that', (kind) => {
-  const { clock, start, folders } = machine();
+test.each(['delete', 'stray'])('a directory becomes -%s only after its sync, and a new log waits for that', (kind) => {
+  const { clock, start, directories } = machine();
   const manager = start();
   const log = logWithRecord(manager);
   log.flushInBackground();
   if (kind === 'delete') manager.delete('t', 0);
   else manager.markStray(log);
-  expect([manager.get('t', 0), folders(), manager.dataDirectories.isBusy]).toEqual([undefined, ['t-0'], true]);
+  expect([manager.get('t', 0), directories(), manager.dataDirectories.isBusy]).toEqual([undefined, ['t-0'], true]);
   expect(() => manager.getOrCreate('t', 0, OTHER_ID)).toThrowError('the former directory of t-0 is still in use');
   clock.advance(20);
-  expect([folders(), manager.dataDirectories.isBusy]).toEqual([[`t-0-${kind}`], false]);
+  expect([directories(), manager.dataDirectories.isBusy]).toEqual([[`t-0-${kind}`], false]);
   expect(manager.getOrCreate('t', 0, OTHER_ID).logEndOffset).toBe(0);
 });
 
-test('a log that is deleted while its copy is synced keeps its folder until the copy has lost its own', () => {
-  const { clock, start, folders } = machine();
+test('a log that is deleted while its copy is synced keeps its directory until the copy has lost its own', () => {
+  const { clock, start, directories } = machine();
   const manager = start();
   const { copy } = manager.futureLogs.start(logWithRecord(manager), '/b');
   copy.step(1000);
   copy.syncNext(() => {});
   manager.delete('t', 0);
   // After a crash a copy without a log would become the log.
-  expect([folders('/a'), folders('/b')]).toEqual([['t-0'], ['t-0-future']]);
+  expect([directories('/a'), directories('/b')]).toEqual([['t-0'], ['t-0-future']]);
   clock.advance(20);
-  expect([folders('/a'), folders('/b')]).toEqual([['t-0-delete'], ['t-0-delete']]);
+  expect([directories('/a'), directories('/b')]).toEqual([['t-0-delete'], ['t-0-delete']]);
 });
 
 test('a move ends only when no file is synced, and closes the files first', () => {
-  const { clock, start, folders } = machine();
+  const { clock, start, directories } = machine();
   const manager = start();
   const log = logWithRecord(manager);
   manager.futureLogs.start(log, '/b').copy.step(1000);
@@ -137,7 +137,7 @@ test('a move ends only when no file is synced, and closes the files first', () =
   expect(manager.futureLogs.complete(log)).toBe(false);
   clock.advance(20);
   expect(manager.futureLogs.complete(log)).toBe(true);
-  expect([folders('/a'), folders('/b'), contentsOf(log)]).toEqual([['t-0-delete'], ['t-0'], ['0:a']]);
+  expect([directories('/a'), directories('/b'), contentsOf(log)]).toEqual([['t-0-delete'], ['t-0'], ['0:a']]);
 });
 
 test('a segment is not renamed onto an earlier one that is still being synced', () => {
@@ -153,7 +153,7 @@ test.each([
   { heldMs: 10_000, left: ['t-0-delete'], warned: [] },
   { heldMs: 600_000, left: ['t-0'], warned: ['/a/t-0 could not be renamed: Error: EPERM'] },
 ])('a deletion is tried for a while when another program holds a file for $heldMs ms', ({ heldMs, left, warned }) => {
-  const { clock, disk, start, folders, warnings } = machine();
+  const { clock, disk, start, directories, warnings } = machine();
   const manager = start();
   logWithRecord(manager);
   const { rename } = disk;
@@ -165,17 +165,17 @@ test.each([
   clock.advance(heldMs);
   disk.rename = rename;
   clock.advance(1000);
-  expect([folders(), warnings, manager.dataDirectories.isBusy]).toEqual([left, warned, false]);
+  expect([directories(), warnings, manager.dataDirectories.isBusy]).toEqual([left, warned, false]);
 });
 
 test('a stop ends a waiting rename, and does not count as clean', () => {
-  const { clock, disk, start, folders, openFiles } = machine();
+  const { clock, disk, start, directories, openFiles } = machine();
   const manager = start();
   logWithRecord(manager).flushInBackground();
   manager.delete('t', 0);
   manager.close(7);
   clock.advance(1000);
-  expect([folders(), disk.exists('/a/.kafka_cleanshutdown'), openFiles.size]).toEqual([['t-0'], false, 0]);
+  expect([directories(), disk.exists('/a/.kafka_cleanshutdown'), openFiles.size]).toEqual([['t-0'], false, 0]);
 });
 
 describe('in a data dir with many logs', () => {
@@ -188,8 +188,8 @@ describe('in a data dir with many logs', () => {
     return { ...made, manager, eager, log };
   }
 
-  test('an unused log has no folder, and answers like one that has', () => {
-    const { manager, eager, log, folders } = crowded();
+  test('an unused log has no directory, and answers like one that has', () => {
+    const { manager, eager, log, directories } = crowded();
     const answers = (of: PartitionLog) => [
       [of.topicId, of.sizeBytes, of.newestTimestamp, of.corruptions, of.activeProducers(), of.positionOf(0)],
       [of.read(0, 100, 0, true), of.abortedTransactions(0, 0), of.endOffsetForEpoch(3), of.readCommittedEndOffset(0)],
@@ -198,7 +198,7 @@ describe('in a data dir with many logs', () => {
     ];
     expect(answers(log)).toEqual(answers(eager));
     manager.close(7);
-    expect(folders()).toEqual(['t-0']);
+    expect(directories()).toEqual(['t-0']);
   });
 
   test.each<[string, (log: PartitionLog) => unknown]>([
@@ -211,7 +211,8 @@ describe('in a data dir with many logs', () => {
     const { manager, eager, log, disk } = crowded();
     for (const each of [eager, log]) write(each);
     manager.close(7);
-    const files = (folder: string) => disk.list(folder).map((name) => [name, disk.fileSizeBytes(`${folder}/${name}`)]);
+    const files = (directory: string) =>
+      disk.list(directory).map((name) => [name, disk.fileSizeBytes(`${directory}/${name}`)]);
     expect(files('/a/t-1')).toEqual(files('/a/t-0'));
   });
 
@@ -234,7 +235,7 @@ describe('in a data dir with many logs', () => {
     },
   );
 
-  test('a folder that appears later is neither used nor deleted', () => {
+  test('a directory that appears later is neither used nor deleted', () => {
     const { manager, log, disk, clock } = crowded();
     disk.makeDirectory('/a/t-1');
     disk.writeFileAtomically('/a/t-1/00000000000000000000.log', 'theirs');
@@ -244,7 +245,7 @@ describe('in a data dir with many logs', () => {
     expect(disk.readFile('/a/t-1/00000000000000000000.log').toString()).toBe('theirs');
   });
 
-  test('a log whose folder was lost starts at its former start', () => {
+  test('a log whose directory was lost starts at its former start', () => {
     const { manager, log, disk, start } = crowded();
     log.appendAsLeader(batchOf(['a', 'b']), 3);
     log.advanceLogStartOffset(log.updateHighWatermark(2));

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { Descriptors } from '../../../src/common/base/system/files/descriptors.ts';
 import { type FileSystem, nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { FilePool, PooledFile } from '../../../src/server/log/segments/file-pool.ts';
-import { temporaryFolder } from './harness.ts';
+import { temporaryDirectory } from './harness.ts';
 
 /** A process that may open `limit` files, of which `state.others` are taken by sockets. */
 function limitedProcess(limit: number, code = 'EMFILE') {
-  const folder = temporaryFolder();
+  const directory = temporaryDirectory();
   const state = { open: 0, others: 0, peak: 0, limitReads: 0 };
   const descriptors = new Descriptors(() => {
     state.limitReads++;
@@ -32,8 +32,8 @@ function limitedProcess(limit: number, code = 'EMFILE') {
   };
   let count = 0;
   const files = (length: number, pool = new FilePool(fileSystem)): PooledFile[] =>
-    Array.from({ length }, () => new PooledFile(pool, join(folder, String(count++))));
-  return { state, fileSystem, folder, files };
+    Array.from({ length }, () => new PooledFile(pool, join(directory, String(count++))));
+  return { state, fileSystem, directory, files };
 }
 
 test('all pools together take half of the limit, which is not looked up for a few files', () => {
@@ -45,12 +45,12 @@ test('all pools together take half of the limit, which is not looked up for a fe
 });
 
 test.each(['EMFILE', 'ENFILE'])('after %s fewer files stay open, and later more again', (code) => {
-  const { state, fileSystem, folder, files } = limitedProcess(100, code);
+  const { state, fileSystem, directory, files } = limitedProcess(100, code);
   const all = files(40);
   for (const [i, file] of all.entries()) file.handle().write([Buffer.of(i)], 0);
   state.others = 60;
   // A file outside the pool, such as a checkpoint, gets room too.
-  fileSystem.open(join(folder, 'checkpoint'), 'write').close();
+  fileSystem.open(join(directory, 'checkpoint'), 'write').close();
   expect(state.open).toBe(20);
   state.others = 88;
   const byte = Buffer.alloc(1);

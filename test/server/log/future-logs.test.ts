@@ -162,9 +162,9 @@ test('half a copy does not become the log while the directory with the log is of
 test('the copy of a deleted log is removed, too', () => {
   const { clock, disk, manager, log } = machine();
   manager.futureLogs.start(log, '/b').copy.step(100);
-  const folders = () => [...disk.list('/a'), ...disk.list('/b')].filter((name) => name.startsWith('t-0'));
-  expect(folders()).toEqual(['t-0', expect.stringMatching(/^t-0\.[0-9a-f]{32}-future$/)]);
+  const directories = () => [...disk.list('/a'), ...disk.list('/b')].filter((name) => name.startsWith('t-0'));
+  expect(directories()).toEqual(['t-0', expect.stringMatching(/^t-0\.[0-9a-f]{32}-future$/)]);
   manager.delete('t', 0);
   clock.advance(61_000);
-  expect(folders()).toEqual([]);
+  expect(directories()).toEqual([]);
 });

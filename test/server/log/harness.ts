@@ -15,11 +15,11 @@ import { removeTempDir } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
 
-/** Creates a folder that is removed after the test. */
-export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-log-'));
-  onTestFinished(() => removeTempDir(folder));
-  return folder;
+/** Creates a directory that is removed after the test. */
+export function temporaryDirectory(): string {
+  const dataDir = mkdtempSync(join(tmpdir(), 'ottla-log-'));
+  onTestFinished(() => removeTempDir(dataDir));
+  return dataDir;
 }
 
 export interface Setup {
@@ -30,7 +30,7 @@ export interface Setup {
   open(config?: Partial<LogConfig>, options?: Partial<OpenLogOptions>): PartitionLog;
 }
 
-export function setUp(options: { fileSystem?: FileSystem; maxOpenFiles?: number; folder?: string } = {}): Setup {
+export function setUp(options: { fileSystem?: FileSystem; maxOpenFiles?: number; dataDir?: string } = {}): Setup {
   const fileSystem = options.fileSystem ?? nodeFileSystem;
   const clock = new ManualClock();
   const environment: LogEnvironment = {
@@ -40,7 +40,7 @@ export function setUp(options: { fileSystem?: FileSystem; maxOpenFiles?: number;
     logger: silentLogger,
     filePool: new FilePool(fileSystem, options.maxOpenFiles ?? 100),
   };
-  const directory = join(options.folder ?? temporaryFolder(), 'topic-0');
+  const directory = join(options.dataDir ?? temporaryDirectory(), 'topic-0');
   return {
     clock,
     environment,

@@ -13,7 +13,7 @@ const CONFIG = { cleanupPolicy: ['compact'] } as const;
 /** A log whose first segment has an aborted transaction. */
 function machine(seed: number) {
   const disk = new SimulatedFileSystem({ clock: new ManualClock(), random: seededRandom(seed) });
-  const { open } = setUp({ fileSystem: disk, folder: '/data' });
+  const { open } = setUp({ fileSystem: disk, dataDir: '/data' });
   const log = open(CONFIG, { verifyTransactions: () => false });
   const producer = { producerId: 7, producerEpoch: 0 };
   log.appendAsLeader(keyedBatchOf(['aborted'], { ...producer, baseSequence: 0, isTransactional: true }), 0);

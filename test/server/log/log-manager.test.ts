@@ -14,7 +14,7 @@ import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { keyedBatchOf } from '../../support/batches.ts';
 import { untilTrue } from '../../support/wait.ts';
-import { contentsOf, setUp, temporaryFolder, values } from './harness.ts';
+import { contentsOf, setUp, temporaryDirectory, values } from './harness.ts';
 
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
 const OTHER_ID = 'nKK84nrPS5uyX13XK4QTZg';
@@ -25,15 +25,18 @@ const noLocks = (): boolean => {
 };
 
 function formatted(): string {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'meta.properties'), `#\ncluster.id=c\ndirectory.id=${OTHER_ID}\nnode.id=1\nversion=1\n`);
-  return folder;
+  const directory = temporaryDirectory();
+  writeFileSync(
+    join(directory, 'meta.properties'),
+    `#\ncluster.id=c\ndirectory.id=${OTHER_ID}\nnode.id=1\nversion=1\n`,
+  );
+  return directory;
 }
 
-function open(folders: string[], more: Partial<LogManagerOptions> = {}, config: Partial<LogConfig> = {}) {
+function open(directories: string[], more: Partial<LogManagerOptions> = {}, config: Partial<LogConfig> = {}) {
   const { environment, clock } = setUp();
   const manager = LogManager.open({
-    directories: folders,
+    directories: directories,
     configOf: () => ({ ...DEFAULT_LOG_CONFIG, ...config }),
     environment,
     ...more,
@@ -43,57 +46,59 @@ function open(folders: string[], more: Partial<LogManagerOptions> = {}, config: 
 
 describe('starting and stopping', () => {
   test('a clean stop leaves the same files as Kafka, and the next start finds all logs', () => {
-    const folder = formatted();
-    const first = open([folder]).manager;
+    const directory = formatted();
+    const first = open([directory]).manager;
     expect(first.previousBrokerEpoch).toBe(-1);
     const log = first.getOrCreate('topic', 0, TOPIC_ID);
     log.appendAsLeader(keyedBatchOf(['a', 'b', 'c']), 0);
     log.updateHighWatermark(3);
     log.advanceLogStartOffset(1);
     first.getOrCreate('empty', 7, TOPIC_ID);
-    expect(existsSync(join(folder, '.lock'))).toBe(true);
+    expect(existsSync(join(directory, '.lock'))).toBe(true);
     first.close(17);
-    expect(existsSync(join(folder, '.lock'))).toBe(false);
-    expect(readFileSync(join(folder, '.kafka_cleanshutdown'), 'utf8')).toBe('{"version":0,"brokerEpoch":17}');
-    expect(readFileSync(join(folder, 'recovery-point-offset-checkpoint'), 'utf8')).toBe('0\n2\ntopic 0 3\nempty 7 0\n');
-    expect(readFileSync(join(folder, 'log-start-offset-checkpoint'), 'utf8')).toBe('0\n1\ntopic 0 1\n');
-    expect(readFileSync(join(folder, 'replication-offset-checkpoint'), 'utf8')).toBe('0\n2\ntopic 0 3\nempty 7 0\n');
-    expect(statSync(join(folder, 'cleaner-offset-checkpoint')).size).toBe(0);
+    expect(existsSync(join(directory, '.lock'))).toBe(false);
+    expect(readFileSync(join(directory, '.kafka_cleanshutdown'), 'utf8')).toBe('{"version":0,"brokerEpoch":17}');
+    expect(readFileSync(join(directory, 'recovery-point-offset-checkpoint'), 'utf8')).toBe(
+      '0\n2\ntopic 0 3\nempty 7 0\n',
+    );
+    expect(readFileSync(join(directory, 'log-start-offset-checkpoint'), 'utf8')).toBe('0\n1\ntopic 0 1\n');
+    expect(readFileSync(join(directory, 'replication-offset-checkpoint'), 'utf8')).toBe('0\n2\ntopic 0 3\nempty 7 0\n');
+    expect(statSync(join(directory, 'cleaner-offset-checkpoint')).size).toBe(0);
 
-    const second = open([folder]).manager;
+    const second = open([directory]).manager;
     expect(second.previousBrokerEpoch).toBe(17);
-    expect(existsSync(join(folder, '.kafka_cleanshutdown'))).toBe(false);
+    expect(existsSync(join(directory, '.kafka_cleanshutdown'))).toBe(false);
     const again = second.get('topic', 0);
     expect(again).toMatchObject({ topicId: TOPIC_ID, logStartOffset: 1, logEndOffset: 3, highWatermark: 3 });
     expect([...second.logs()].map((each) => each.topicPartition)).toEqual(['empty-7', 'topic-0']);
-    expect(second.directoryIds.get(folder)).toBe(OTHER_ID);
+    expect(second.directoryIds.get(directory)).toBe(OTHER_ID);
     second.close(18);
   });
 
   test('after a crash the logs are recovered, and the last checkpoints are used', () => {
-    const folder = formatted();
-    const { manager, clock } = open([folder], {}, { segmentBytes: 300 });
+    const directory = formatted();
+    const { manager, clock } = open([directory], {}, { segmentBytes: 300 });
     manager.start();
     const log = manager.getOrCreate('topic', 0, TOPIC_ID);
     for (const value of values(10, 60)) log.appendAsLeader(keyedBatchOf([value]), 2);
     log.updateHighWatermark(9);
     clock.advance(5000);
-    expect(readFileSync(join(folder, 'replication-offset-checkpoint'), 'utf8')).toBe('0\n1\ntopic 0 9\n');
+    expect(readFileSync(join(directory, 'replication-offset-checkpoint'), 'utf8')).toBe('0\n1\ntopic 0 9\n');
     manager.abandon();
-    const recovered = open([folder]).manager;
+    const recovered = open([directory]).manager;
     expect(recovered.previousBrokerEpoch).toBe(-1);
     expect(recovered.get('topic', 0)).toMatchObject({ logEndOffset: 10, highWatermark: 9, latestEpoch: 2 });
     recovered.close(1);
   });
 
   test('after a truncation the recovery point on the disk is not above the end of the log', () => {
-    const folder = formatted();
-    const { manager, clock } = open([folder]);
+    const directory = formatted();
+    const { manager, clock } = open([directory]);
     const log = manager.getOrCreate('topic', 0, TOPIC_ID);
     for (const value of values(10)) log.appendAsLeader(keyedBatchOf([value]), 0);
     log.flush();
     manager.checkpoint();
-    const recoveryPoints = () => readFileSync(join(folder, 'recovery-point-offset-checkpoint'), 'utf8');
+    const recoveryPoints = () => readFileSync(join(directory, 'recovery-point-offset-checkpoint'), 'utf8');
     expect(recoveryPoints()).toBe('0\n1\ntopic 0 10\n');
     log.truncateTo(4);
     clock.advance(1);
@@ -195,40 +200,41 @@ describe('starting and stopping', () => {
   });
 
   test('a damaged checkpoint counts as offset 0, but a dir that is not formatted is an error', () => {
-    const folder = formatted();
-    writeFileSync(join(folder, 'recovery-point-offset-checkpoint'), '0\n5\nrubbish\n');
-    open([folder]).manager.close(1);
-    expect(() => open([temporaryFolder()])).toThrowError(/No `meta.properties`/);
+    const directory = formatted();
+    writeFileSync(join(directory, 'recovery-point-offset-checkpoint'), '0\n5\nrubbish\n');
+    open([directory]).manager.close(1);
+    expect(() => open([temporaryDirectory()])).toThrowError(/No `meta.properties`/);
   });
 
-  test('a folder of the user with a name like that of a partition is not touched', () => {
-    const folder = formatted();
-    mkdirSync(join(folder, 'photos-7'));
-    writeFileSync(join(folder, 'photos-7', 'beach.jpg'), 'x');
-    const { manager } = open([folder]);
+  test('a directory of the user with a name like that of a partition is not touched', () => {
+    const directory = formatted();
+    mkdirSync(join(directory, 'photos-7'));
+    writeFileSync(join(directory, 'photos-7', 'beach.jpg'), 'x');
+    const { manager } = open([directory]);
     expect([...manager.logs()]).toEqual([]);
     manager.close(1);
-    expect(readdirSync(join(folder, 'photos-7'))).toEqual(['beach.jpg']);
+    expect(readdirSync(join(directory, 'photos-7'))).toEqual(['beach.jpg']);
   });
 
   test('the metadata log is not touched', () => {
-    const folder = formatted();
-    mkdirSync(join(folder, '__cluster_metadata-0'));
-    const { manager } = open([folder]);
+    const directory = formatted();
+    mkdirSync(join(directory, '__cluster_metadata-0'));
+    const { manager } = open([directory]);
     expect([...manager.logs()]).toEqual([]);
-    expect(readdirSync(join(folder, '__cluster_metadata-0'))).toEqual([]);
+    expect(readdirSync(join(directory, '__cluster_metadata-0'))).toEqual([]);
     manager.close(1);
   });
 });
 
 describe('creating and deleting', () => {
   test('a new log goes to the given dir, or else to the dir with the fewest logs', () => {
-    const folders = [formatted(), formatted()];
-    const { manager } = open(folders);
+    const directories = [formatted(), formatted()];
+    const { manager } = open(directories);
     for (let partition = 0; partition < 4; partition++) manager.getOrCreate('t', partition, TOPIC_ID);
-    for (const folder of folders) expect(readdirSync(folder).filter((name) => name.startsWith('t-'))).toHaveLength(2);
-    manager.getOrCreate('u', 0, TOPIC_ID, folders[1]);
-    expect(manager.directoryOf('u', 0)).toBe(folders[1]);
+    for (const directory of directories)
+      expect(readdirSync(directory).filter((name) => name.startsWith('t-'))).toHaveLength(2);
+    manager.getOrCreate('u', 0, TOPIC_ID, directories[1]);
+    expect(manager.directoryOf('u', 0)).toBe(directories[1]);
     expect(() => manager.getOrCreate('u', 1, TOPIC_ID, '/nowhere')).toThrowError(
       expect.objectContaining({ errorName: 'LOG_DIR_NOT_FOUND' }),
     );
@@ -239,8 +245,8 @@ describe('creating and deleting', () => {
   });
 
   test('a new log can have the name of a deleted one at once', () => {
-    const folder = formatted();
-    const { manager, clock } = open([folder]);
+    const directory = formatted();
+    const { manager, clock } = open([directory]);
     manager.getOrCreate('t', 0, TOPIC_ID).appendAsLeader(keyedBatchOf(['old']), 0);
     expect(manager.delete('t', 0)).toBe(true);
     expect(manager.delete('t', 0)).toBe(false);
@@ -248,14 +254,14 @@ describe('creating and deleting', () => {
     expect(fresh.logEndOffset).toBe(0);
     fresh.appendAsLeader(keyedBatchOf(['new']), 0);
     clock.advance(60_000);
-    expect(readdirSync(folder).filter((name) => name.startsWith('t-'))).toEqual(['t-0']);
+    expect(readdirSync(directory).filter((name) => name.startsWith('t-'))).toEqual(['t-0']);
     expect(contentsOf(fresh)).toEqual(['0:new']);
     manager.close(1);
   });
 
-  test('a folder that was removed while the broker was stopped is logged, unless its topic was deleted', () => {
-    const folder = formatted();
-    const first = open([folder]).manager;
+  test('a directory that was removed while the broker was stopped is logged, unless its topic was deleted', () => {
+    const directory = formatted();
+    const first = open([directory]).manager;
     for (const topic of ['removed', 'deleted']) {
       const log = first.getOrCreate(topic, 0, TOPIC_ID);
       log.appendAsLeader(keyedBatchOf(['a', 'b']), 0);
@@ -263,19 +269,19 @@ describe('creating and deleting', () => {
     }
     first.delete('deleted', 0);
     first.close(1);
-    rmSync(join(folder, 'removed-0'), { recursive: true });
+    rmSync(join(directory, 'removed-0'), { recursive: true });
     const errors: string[] = [];
     const { environment } = setUp();
     const logger = { ...environment.logger, error: (message: string) => errors.push(message) };
-    const { manager } = open([folder], { environment: { ...environment, logger } });
+    const { manager } = open([directory], { environment: { ...environment, logger } });
     for (const topic of ['removed', 'deleted', 'new']) manager.getOrCreate(topic, 0, TOPIC_ID);
     expect(errors).toEqual([expect.stringMatching(/removed-0 is missing, though it had records up to offset 1:/)]);
     manager.close(2);
   });
 
   test('after a kill a loss is known at every start until it is forgotten, and a deletion is no loss', () => {
-    const folder = formatted();
-    const first = open([folder]).manager;
+    const directory = formatted();
+    const first = open([directory]).manager;
     for (const topic of ['removed', 'deleted', 'kept']) {
       const log = first.getOrCreate(topic, 0, TOPIC_ID);
       log.appendAsLeader(keyedBatchOf(['a', 'b']), 0);
@@ -284,23 +290,23 @@ describe('creating and deleting', () => {
     first.checkpoint();
     first.delete('deleted', 0);
     first.abandon();
-    rmSync(join(folder, 'removed-0'), { recursive: true });
+    rmSync(join(directory, 'removed-0'), { recursive: true });
     for (const start of [2, 3]) {
-      const { manager } = open([folder]);
+      const { manager } = open([directory]);
       expect([manager.lostLogs.names, manager.lostLogs.endOffsetOf('removed-0')]).toEqual([['removed-0'], 2]);
       manager.getOrCreate('removed', 0, TOPIC_ID);
       if (start === 3) manager.clearDataLoss('removed-0');
       manager.close(start);
     }
-    const { manager } = open([folder]);
+    const { manager } = open([directory]);
     expect(manager.lostLogs.names).toEqual([]);
     manager.close(4);
   });
 
   // Found by the simulation: the high watermark of the deleted log was in the middle of a batch of the new one.
   test('after a kill a new log does not get the offsets of a deleted log with the same name', async () => {
-    const folder = formatted();
-    const { manager, clock } = open([folder], {}, { cleanupPolicy: ['compact'], minCleanableDirtyRatio: 0 });
+    const directory = formatted();
+    const { manager, clock } = open([directory], {}, { cleanupPolicy: ['compact'], minCleanableDirtyRatio: 0 });
     const log = manager.getOrCreate('topic', 0, TOPIC_ID);
     for (const value of values(10)) log.appendAsLeader(keyedBatchOf([value]), 0);
     log.roll();
@@ -315,67 +321,67 @@ describe('creating and deleting', () => {
     const successor = manager.getOrCreate('topic', 0, OTHER_ID);
     for (const value of values(12)) successor.appendAsLeader(keyedBatchOf([value]), 0);
     manager.abandon();
-    for (const name of readdirSync(folder).filter((each) => each.endsWith('checkpoint'))) {
-      expect(readFileSync(join(folder, name), 'utf8')).toBe('0\n0\n');
+    for (const name of readdirSync(directory).filter((each) => each.endsWith('checkpoint'))) {
+      expect(readFileSync(join(directory, name), 'utf8')).toBe('0\n0\n');
     }
-    expect(open([folder]).manager.get('topic', 0)).toMatchObject({ logStartOffset: 0, highWatermark: 0 });
+    expect(open([directory]).manager.get('topic', 0)).toMatchObject({ logStartOffset: 0, highWatermark: 0 });
   });
 
   test('a deletion that a stop interrupted is finished after the next start', () => {
-    const folder = formatted();
-    const { manager } = open([folder]);
+    const directory = formatted();
+    const { manager } = open([directory]);
     manager.getOrCreate('t', 0, TOPIC_ID);
     manager.delete('t', 0);
     manager.close(1);
-    const next = open([folder]);
+    const next = open([directory]);
     expect(next.manager.get('t', 0)).toBeUndefined();
     next.clock.advance(60_000);
-    expect(readdirSync(folder).filter((name) => name.startsWith('t-'))).toEqual([]);
+    expect(readdirSync(directory).filter((name) => name.startsWith('t-'))).toEqual([]);
     next.manager.close(2);
   });
 
-  test('an empty folder that a failed creation left behind makes way for the next topic with that name', () => {
-    const folder = formatted();
-    const { manager } = open([folder]);
-    mkdirSync(join(folder, 't-0'));
-    writeFileSync(join(folder, 't-0', 'partition.metadata'), `version: 0\ntopic_id: ${OTHER_ID}`);
+  test('an empty directory that a failed creation left behind makes way for the next topic with that name', () => {
+    const directory = formatted();
+    const { manager } = open([directory]);
+    mkdirSync(join(directory, 't-0'));
+    writeFileSync(join(directory, 't-0', 'partition.metadata'), `version: 0\ntopic_id: ${OTHER_ID}`);
     expect(manager.getOrCreate('t', 0, TOPIC_ID).topicId).toBe(TOPIC_ID);
     manager.close(1);
-    const next = open([folder]).manager;
+    const next = open([directory]).manager;
     expect(next.get('t', 0)?.belongsTo(TOPIC_ID)).toBe(true);
     next.close(2);
   });
 
   test('a log that is set aside is renamed and not opened again', () => {
-    const folder = formatted();
-    const { manager } = open([folder]);
+    const directory = formatted();
+    const { manager } = open([directory]);
     manager.getOrCreate('t', 0, TOPIC_ID);
     manager.markStray(manager.getOrCreate('u', 0, TOPIC_ID));
-    expect(readdirSync(folder).some((name) => /^u-0\.[0-9a-f]{32}-stray$/.test(name))).toBe(true);
+    expect(readdirSync(directory).some((name) => /^u-0\.[0-9a-f]{32}-stray$/.test(name))).toBe(true);
     manager.close(1);
-    const next = open([folder]).manager;
+    const next = open([directory]).manager;
     expect([...next.logs()].map((log) => log.topicPartition)).toEqual(['t-0']);
     next.close(2);
   });
 
-  test('the folder of a deleted topic with a long name is not too long for the file system', () => {
-    const folder = formatted();
-    const { manager } = open([folder]);
+  test('the directory of a deleted topic with a long name is not too long for the file system', () => {
+    const directory = formatted();
+    const { manager } = open([directory]);
     const topic = 't'.repeat(249);
     manager.getOrCreate(topic, 12345, TOPIC_ID);
     manager.delete(topic, 12345);
-    expect(readdirSync(folder).find((name) => name.endsWith('-delete'))).toHaveLength(255);
+    expect(readdirSync(directory).find((name) => name.endsWith('-delete'))).toHaveLength(255);
     manager.close(1);
   });
 });
 
 describe('periodic work', () => {
   test('retention uses the current configuration of the topic', () => {
-    const folder = formatted();
+    const directory = formatted();
     const config = { ...DEFAULT_LOG_CONFIG };
     const { environment, clock } = setUp();
     let current: LogConfig = config;
-    const manager = LogManager.open({ directories: [folder], configOf: () => current, environment });
+    const manager = LogManager.open({ directories: [directory], configOf: () => current, environment });
     manager.start();
     const log = manager.getOrCreate('t', 0, TOPIC_ID);
     log.appendAsLeader(keyedBatchOf(['a']), 0);
@@ -392,21 +398,21 @@ describe('periodic work', () => {
 
 describe('the lock of a data dir', () => {
   test('works without the second lock when meta.properties is read-only', () => {
-    const folder = formatted();
+    const directory = formatted();
     const { environment } = setUp();
     const lockExisting = () => {
       throw Object.assign(new Error('EACCES: permission denied, open'), { code: 'EACCES' });
     };
     const fileSystem = { ...nodeFileSystem, lockExisting };
-    const { manager } = open([folder], { environment: { ...environment, fileSystem } });
+    const { manager } = open([directory], { environment: { ...environment, fileSystem } });
     expect(manager.hasOfflineDirectories).toBe(false);
     manager.close(1);
   });
 
   test('is held until the manager is closed, and a weak lock logs a warning', () => {
-    const folder = formatted();
-    const { manager } = open([folder]);
-    expect(() => open([folder])).toThrowError(/^Failed to acquire lock on file \.lock .* \(process \d+\)\.$/);
+    const directory = formatted();
+    const { manager } = open([directory]);
+    expect(() => open([directory])).toThrowError(/^Failed to acquire lock on file \.lock .* \(process \d+\)\.$/);
     manager.close(1);
 
     const { environment } = setUp();
@@ -415,14 +421,14 @@ describe('the lock of a data dir', () => {
     const logger = { ...environment.logger, warn: (message: string) => warnings.push(message) };
     const configOf = () => DEFAULT_LOG_CONFIG;
     const weak = LogManager.open({
-      directories: [folder],
+      directories: [directory],
       configOf,
       environment: { ...environment, fileSystem, logger },
     });
     expect(warnings).toEqual([
       expect.stringContaining('not against Apache Kafka: file locks do not work (there are none)'),
     ]);
-    expect(() => open([folder])).toThrowError(/^Failed to acquire lock/);
+    expect(() => open([directory])).toThrowError(/^Failed to acquire lock/);
     weak.close(2);
   });
 });

@@ -12,14 +12,14 @@ import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { FailedDirectory } from '../../../src/server/log/log-manager-options.ts';
 import { keyedBatchOf } from '../../support/batches.ts';
 import { failingDisk } from '../../support/failing-disk.ts';
-import { setUp, temporaryFolder, values } from './harness.ts';
+import { setUp, temporaryDirectory, values } from './harness.ts';
 
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
 const DIRECTORY_ID = 'nKK84nrPS5uyX13XK4QTZg';
 
 /** Opens two data dirs with one log each. The disk of the second one can fail. */
 function openTwo(config: Partial<LogConfig> = {}) {
-  const directories = [temporaryFolder(), temporaryFolder()];
+  const directories = [temporaryDirectory(), temporaryDirectory()];
   for (const directory of directories) {
     writeFileSync(join(directory, 'meta.properties'), `version=1\ndirectory.id=${DIRECTORY_ID}\n`);
   }
@@ -102,16 +102,16 @@ describe('a data dir stays online', () => {
   });
 });
 
-test('a missing folder is logged, unless the broker has deleted the log itself', () => {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'meta.properties'), `version=1\ndirectory.id=${DIRECTORY_ID}\n`);
+test('a missing directory is logged, unless the broker has deleted the log itself', () => {
+  const directory = temporaryDirectory();
+  writeFileSync(join(directory, 'meta.properties'), `version=1\ndirectory.id=${DIRECTORY_ID}\n`);
   const { environment, clock, open } = setUp();
   const errors: string[] = [];
   const logger = { ...environment.logger, error: (message: string) => void errors.push(message) };
   const directories = new DataDirectories({ environment: { ...environment, logger } }, () => {});
-  directories.open(folder);
+  directories.open(directory);
   const readMissingFile = (): void => {
-    expect(() => directories.environment.fileSystem.fileSizeBytes(`${folder}/t-0/x`)).toThrow('ENOENT');
+    expect(() => directories.environment.fileSystem.fileSizeBytes(`${directory}/t-0/x`)).toThrow('ENOENT');
     clock.advance(6000);
   };
   readMissingFile();

@@ -18,7 +18,7 @@ const WHOLE = `version: 0\ntopic_id: ${TOPIC_ID}`;
 
 function simulated(seed: number) {
   const fileSystem = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(seed) });
-  return { fileSystem, ...setUp({ fileSystem, folder: '/data' }) };
+  return { fileSystem, ...setUp({ fileSystem, dataDir: '/data' }) };
 }
 
 describe('a power failure', () => {

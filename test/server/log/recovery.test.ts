@@ -19,7 +19,7 @@ import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { keyedBatchOf, T0 } from '../../support/batches.ts';
-import { contentsOf, setUp, temporaryFolder, untilNamesAreFree, values } from './harness.ts';
+import { contentsOf, setUp, temporaryDirectory, untilNamesAreFree, values } from './harness.ts';
 
 const LOG = '00000000000000000000.log';
 
@@ -48,8 +48,8 @@ describe('after an unclean stop', () => {
     log.close(false);
     const whole = readFileSync(join(directory, LOG));
     for (let cut = 0; cut <= whole.length; cut += 3) {
-      const folder = temporaryFolder();
-      const copy = setUp({ folder });
+      const dataDir = temporaryDirectory();
+      const copy = setUp({ dataDir });
       cpSync(directory, copy.directory, { recursive: true });
       truncateSync(join(copy.directory, LOG), cut);
       const recovered = copy.open();
@@ -63,7 +63,7 @@ describe('after an unclean stop', () => {
       const next = keyedBatchOf(['n'], { producerId: 1, producerEpoch: 0, baseSequence: batches * 2 });
       expect(recovered.appendAsLeader(next, 9).baseOffset).toBe(batches * 2);
       recovered.close(false);
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(dataDir, { recursive: true, force: true });
     }
   });
 
@@ -294,7 +294,7 @@ describe('after an unclean stop', () => {
     expect(readdirSync(directory).filter((file) => /deleted|swap|00088/.test(file))).toEqual([]);
   });
 
-  test('records below a start offset that nothing confirms are moved to a folder beside the log', () => {
+  test('records below a start offset that nothing confirms are moved to a directory beside the log', () => {
     const { open, directory } = setUp();
     const log = open();
     log.appendAsLeader(keyedBatchOf(['a', 'b']), 0);
@@ -337,7 +337,7 @@ describe('after an unclean stop', () => {
       if (join(to) === checkpoint) writes++;
       nodeFileSystem.rename(from, to);
     };
-    const recovered = setUp({ fileSystem: { ...nodeFileSystem, rename }, folder: join(directory, '..') }).open();
+    const recovered = setUp({ fileSystem: { ...nodeFileSystem, rename }, dataDir: join(directory, '..') }).open();
     expect(recovered.latestEpoch).toBe(9);
     expect(readFileSync(checkpoint, 'utf8')).toBe(expected);
     expect(writes).toBe(1);
@@ -413,7 +413,7 @@ describe('after a clean stop', () => {
 test('a truncation is synced together with the records after it, even when they are in the next segment', () => {
   const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
   disk.makeDirectory('/data');
-  const { open } = setUp({ fileSystem: disk, folder: '/data' });
+  const { open } = setUp({ fileSystem: disk, dataDir: '/data' });
   const config = { flushMessages: 1, segmentMs: 1000 };
   const log = open(config);
   for (const value of ['a', 'b', 'c']) log.appendAsLeader(keyedBatchOf([value], {}, T0), 0);
@@ -430,7 +430,7 @@ describe('a power failure after a truncation', () => {
   function onDisk(names: 'kept' | 'lost') {
     const random = { ...seededRandom(1), int: (bound: number) => (names === 'kept' ? bound - 1 : 0) };
     const fileSystem = new SimulatedFileSystem({ clock: new SimulatedClock(), random });
-    const { open } = setUp({ fileSystem, folder: '/data' });
+    const { open } = setUp({ fileSystem, dataDir: '/data' });
     return { fileSystem, open, log: open() };
   }
 
@@ -507,7 +507,7 @@ describe('a full disk', () => {
     expect(contentsOf(open())).toEqual(['0:a', '1:b']);
   });
 
-  // Found by the simulation: the next sync left out the folder, and a power failure took the new segment.
+  // Found by the simulation: the next sync left out the directory, and a power failure took the new segment.
   test('what is synced after a full disk interrupted a roll survives a power failure', () => {
     // With this chance, all that was not synced is lost.
     const random = { ...seededRandom(1), int: () => 0 };

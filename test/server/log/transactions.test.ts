@@ -27,7 +27,7 @@ const marker = (producerId: number, isCommit: boolean): Buffer =>
 /** A log on a simulated disk. */
 function replica(config: Partial<LogConfig> = {}) {
   const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
-  const { open, clock, directory } = setUp({ fileSystem: disk, folder: '/data' });
+  const { open, clock, directory } = setUp({ fileSystem: disk, dataDir: '/data' });
   const start = (hadCleanShutdown = false, highWatermark?: number): PartitionLog => {
     const log = open(config, { verifyTransactions: () => false, hadCleanShutdown });
     log.updateHighWatermark(highWatermark ?? log.logEndOffset);

@@ -81,7 +81,7 @@ describe('quorum-state', () => {
     expect(disk.readFile(PATH)).toEqual(whole);
   });
 
-  test('is used when it is newer than its copy, for example after Apache Kafka ran on this folder', () => {
+  test('is used when it is newer than its copy, for example after Apache Kafka ran on this directory', () => {
     const { disk, file } = fileWith();
     const votedKey = { id: 2, directoryId: DIRECTORY_ID };
     file.write({ epoch: 8, leaderId: undefined, votedKey: undefined }, 1, []);

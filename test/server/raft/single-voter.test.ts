@@ -11,7 +11,7 @@ function singleVoter(kraftVersion: 0 | 1 = 1) {
 }
 
 describe('a single voter', () => {
-  // Goal: a formatted folder becomes a working metadata log without waiting for a timeout.
+  // Goal: a formatted directory becomes a working metadata log without waiting for a timeout.
   test('leads at once, writes the voters to the log, and is active when they are on the disk', () => {
     const { quorum, raft, node } = singleVoter();
     expect(raft.leaderAndEpoch).toEqual({ leaderId: 1, epoch: 1 });

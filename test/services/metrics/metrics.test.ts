@@ -40,10 +40,10 @@ const { startAll, connect } = clusters();
 type Observer = Parameters<ConstructorParameters<typeof RequestMetrics>[0]['observeRequests']>[0];
 
 const entries: HttpAcceptor[] = [];
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
   for (const entry of entries.splice(0)) entry.close();
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
 /** Serves the page of a node, and returns its address. */
@@ -269,10 +269,10 @@ describe('a cluster', () => {
     expect(sumOf('kafka_consumergroup_lag_sum{consumergroup="g",topic="t"}')).toBe(5);
   });
 
-  test('a failed data folder is named in the health check', async () => {
-    const folder = createTempDir();
-    folders.push(folder);
-    const [first, second] = [join(folder, 'first'), join(folder, 'second')];
+  test('a failed data directory is named in the health check', async () => {
+    const directory = createTempDir();
+    directories.push(directory);
+    const [first, second] = [join(directory, 'first'), join(directory, 'second')];
     const { fileSystem, fail } = failingDisk(second);
     const properties = { 'log.dirs': `${first},${second}` };
     const nodes = await startAll([{ id: 1, roles: 'broker,controller', properties, environment: { fileSystem } }]);

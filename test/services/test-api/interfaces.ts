@@ -127,7 +127,7 @@ function lineOf(record: Fields): string {
 }
 
 /** Its errors have no `errorName`, because a command has only a text and an exit code. */
-export function commandLine(steered: Steered, folder: string): Front {
+export function commandLine(steered: Steered, directory: string): Front {
   const env = { OTTLA_BOOTSTRAP_SERVERS: steered.bootstrapServers };
   const outputOf = async (words: unknown[], stdin = ''): Promise<string> => {
     const { code, stdout, stderr } = await ottla(words.map(String), { env, stdin, cwd: process.cwd() });
@@ -150,8 +150,8 @@ export function commandLine(steered: Steered, folder: string): Front {
     waitForGroup: (fields) => json(['wait'], fields),
     clear: (fields) => json(['clear'], fields),
     seed(seed) {
-      writeFileSync(join(folder, 'seed.json'), JSON.stringify(seed));
-      return json(['seed', join(folder, 'seed.json')]);
+      writeFileSync(join(directory, 'seed.json'), JSON.stringify(seed));
+      return json(['seed', join(directory, 'seed.json')]);
     },
     // A script has no commands for these two.
     remember: (fields) => http(steered)('remember', fields),

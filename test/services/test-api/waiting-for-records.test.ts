@@ -120,11 +120,11 @@ test('a read ends when its topic is deleted or replaced under it', async () => {
 });
 
 test('`ottla wait` reads a log again that has lost its end and has grown past the old one', async () => {
-  const [folder, port] = [createTempDir(), await freePort()];
-  let own = await startBroker({ port, dataDir: join(folder, 'first'), topics: ['t'] });
-  onTestFinished(() => own.close().finally(() => removeTempDir(folder)));
+  const [directory, port] = [createTempDir(), await freePort()];
+  let own = await startBroker({ port, dataDir: join(directory, 'first'), topics: ['t'] });
+  onTestFinished(() => own.close().finally(() => removeTempDir(directory)));
   await own.produce('t', ['kept']);
-  const dataDir = join(folder, 'earlier');
+  const dataDir = join(directory, 'earlier');
   cpSync(own.dataDir, dataDir, { recursive: true, filter: (path) => !path.endsWith('.lock') });
   // These take three offsets, and give no record.
   const producer = await RawProducer.start(own.bootstrapServers, 'lost');

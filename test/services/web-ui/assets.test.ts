@@ -8,8 +8,8 @@ import { repository } from '../../support/processes.ts';
 const { start } = brokers();
 
 test('all files of the web UI together have at most 120 KB, compressed', () => {
-  const folder = join(repository, 'dist/page');
-  const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  const directory = join(repository, 'dist/page');
+  const sizes = readdirSync(directory).map((name) => statSync(join(directory, name)).size);
   expect(sizes.length).toBeGreaterThan(1);
   expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(120_000);
 });

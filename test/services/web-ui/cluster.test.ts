@@ -81,15 +81,15 @@ test('earlier moments are read from snapshots and the log after them', async () 
 
 /** Copies the metadata of a broker as they are when all before the oldest snapshot was deleted. Returns the new log start. */
 function copyWithoutBeginning(dataDir: string, to: string): number {
-  const folder = join(to, '__cluster_metadata-0');
-  cpSync(join(dataDir, '__cluster_metadata-0'), folder, { recursive: true });
-  const [, oldest = ''] = readdirSync(folder).filter((name) => name.endsWith('.checkpoint'));
+  const directory = join(to, '__cluster_metadata-0');
+  cpSync(join(dataDir, '__cluster_metadata-0'), directory, { recursive: true });
+  const [, oldest = ''] = readdirSync(directory).filter((name) => name.endsWith('.checkpoint'));
   const logStartOffset = Number(oldest.slice(0, 20));
-  const wholeLog = join(folder, `${'0'.repeat(20)}.log`);
+  const wholeLog = join(directory, `${'0'.repeat(20)}.log`);
   const bytes = readFileSync(wholeLog);
   let position = 0;
   while (batch.baseOffset(bytes, position) < logStartOffset) position += batch.batchSizeBytes(bytes, position);
-  writeFileSync(join(folder, `${oldest.slice(0, 20)}.log`), bytes.subarray(position));
+  writeFileSync(join(directory, `${oldest.slice(0, 20)}.log`), bytes.subarray(position));
   rmSync(wholeLog);
   return logStartOffset;
 }

@@ -8,17 +8,17 @@ import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
 const T0 = 1_700_000_000_000;
-let folder: string;
+let directory: string;
 let segment: string;
 let index: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-dump-'));
-  mkdirSync(join(folder, 'orders-0'));
-  segment = join(folder, 'orders-0/00000000000000000000.log');
-  index = join(folder, 'orders-0/00000000000000000000.index');
+  directory = mkdtempSync(join(tmpdir(), 'ottla-dump-'));
+  mkdirSync(join(directory, 'orders-0'));
+  segment = join(directory, 'orders-0/00000000000000000000.log');
+  index = join(directory, 'orders-0/00000000000000000000.index');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function twoBatches(): [Buffer, Buffer] {
   const builder = new BatchBuilder();
@@ -101,7 +101,7 @@ test.each([
     'Snapshot is corrupt (CRC is no longer valid). Stored crc: 1214729159. Computed crc: 2384881527',
   ],
 ])('a broken producer snapshot %s is reported', async (bytes, message) => {
-  const path = join(folder, '00000000000000000001.snapshot');
+  const path = join(directory, '00000000000000000001.snapshot');
   writeFileSync(path, Buffer.from(bytes, 'hex'));
   const { stdout, stderr } = await runCaptured(tool, ['--files', path]);
   expect([stdout, stderr]).toEqual([`Dumping ${path}\n`, `${message}\n`]);
@@ -121,7 +121,7 @@ test('values that are too short for their decoder, and values that are not metad
 });
 
 test('a file of an unknown type is ignored with a message', async () => {
-  const path = join(folder, 'orders-0/notes.txt');
+  const path = join(directory, 'orders-0/notes.txt');
   writeFileSync(path, 'x');
   expect(await runCaptured(tool, ['--files', path])).toEqual({
     stdout: `Dumping ${path}\n`,

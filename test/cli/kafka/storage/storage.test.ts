@@ -1,4 +1,4 @@
-/** Goal: kafka-storage formats folders as Apache Kafka 4.4 does, and refuses the same mistakes. */
+/** Goal: kafka-storage formats directories as Apache Kafka 4.4 does, and refuses the same mistakes. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,21 +10,21 @@ import { seededRandom } from '../../../../src/common/base/random.ts';
 import { IS_WINDOWS, withSlashes } from '../../../support/system.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
-let folder: string;
+let directory: string;
 
 beforeEach(() => {
-  folder = withSlashes(mkdtempSync(join(tmpdir(), 'ottla-storage-')));
+  directory = withSlashes(mkdtempSync(join(tmpdir(), 'ottla-storage-')));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function writeConfig(...lines: string[]): string {
-  const path = join(folder, 'server.properties');
+  const path = join(directory, 'server.properties');
   const all = [
     'process.roles=broker,controller',
     'node.id=1',
     'listeners=PLAINTEXT://localhost:19092,CONTROLLER://localhost:19093',
     'controller.listener.names=CONTROLLER',
-    `log.dirs=${folder}/data`,
+    `log.dirs=${directory}/data`,
     ...lines,
   ];
   writeFileSync(path, all.join('\n'));
@@ -40,7 +40,7 @@ describe('format', () => {
   test.each([
     ['log.dirs=', "Configuration 'log.dirs' must not be empty. Valid values include: any non-empty value"],
     ['log.dirs=/a,,/b', "Configuration 'log.dirs' values must not be empty."],
-  ])('an empty folder name is refused: %s', async (line, message) => {
+  ])('an empty directory name is refused: %s', async (line, message) => {
     const { stderr, code } = await format(writeConfig(line), '--standalone');
     const exception = `Exception in thread "main" org.apache.kafka.common.config.ConfigException: ${message}`;
     expect(stderr.split('\n')).toEqual([exception, expect.stringContaining('the configuration comes from'), '']);
@@ -52,13 +52,17 @@ describe('format', () => {
     const result = await format(config, '--standalone');
     expect(result.code).toBe(0);
     expect(result.stdout).toContain(
-      `Formatting dynamic metadata voter directory ${folder}/data with metadata.version 4.4-IV2.\n`,
+      `Formatting dynamic metadata voter directory ${directory}/data with metadata.version 4.4-IV2.\n`,
     );
-    expect(readFileSync(`${folder}/data/meta.properties`, 'utf8')).toMatch(
+    expect(readFileSync(`${directory}/data/meta.properties`, 'utf8')).toMatch(
       /^#\n#.+\ncluster\.id=4L6g3nShT-eMCtK--X86sw\ndirectory\.id=[\w-]{22}\nnode\.id=1\nversion=1\n$/,
     );
-    expect(statSync(`${folder}/data/${CHECKPOINT}`).mode & 0o777).toBe(IS_WINDOWS ? 0o444 : 0o400);
-    const dump = await runCaptured(dumpLog, ['--cluster-metadata-decoder', '--files', `${folder}/data/${CHECKPOINT}`]);
+    expect(statSync(`${directory}/data/${CHECKPOINT}`).mode & 0o777).toBe(IS_WINDOWS ? 0o444 : 0o400);
+    const dump = await runCaptured(dumpLog, [
+      '--cluster-metadata-decoder',
+      '--files',
+      `${directory}/data/${CHECKPOINT}`,
+    ]);
     expect(dump.stdout).toContain('Snapshot end offset: 0, epoch: 0\n');
     expect(dump.stdout).toContain('KRaftVersion {"version":0,"kRaftVersion":1}');
     expect(dump.stdout).toContain('"endpoints":[{"name":"CONTROLLER","host":"localhost","port":19093}]');
@@ -68,11 +72,11 @@ describe('format', () => {
     expect(dump.stdout).not.toContain('isvalid: false');
   });
 
-  test('a formatted folder is refused, skipped with -g, and never taken over by another cluster', async () => {
+  test('a formatted directory is refused, skipped with -g, and never taken over by another cluster', async () => {
     const config = writeConfig();
     await format(config, '--standalone');
     expect((await format(config, '--standalone')).stderr).toBe(
-      `Log directory ${folder}/data is already formatted. ` +
+      `Log directory ${directory}/data is already formatted. ` +
         'Use --ignore-formatted to ignore this directory and format the others.\n',
     );
     expect(await format(config, '--standalone', '-g')).toEqual({
@@ -82,16 +86,16 @@ describe('format', () => {
     });
     const other = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s', '-g']);
     expect(other.stderr).toBe(
-      `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${join(folder, 'data/meta.properties')}. ` +
+      `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${join(directory, 'data/meta.properties')}. ` +
         `Expected other, but read ${CLUSTER_ID}. To keep the data, use that id. ` +
-        `For a new cluster, delete ${join(folder, 'data')}, which deletes all data there.\n`,
+        `For a new cluster, delete ${join(directory, 'data')}, which deletes all data there.\n`,
     );
   });
 
   test('an invalid cluster.id names each directory of the old cluster, and no other', async () => {
-    const [a, b, empty] = ['a', 'b', 'empty'].map((name) => join(folder, name));
-    await format(writeConfig(`log.dirs=${folder}/a,${folder}/b`), '--standalone');
-    const config = writeConfig(`log.dirs=${folder}/a,${folder}/b,${folder}/empty`);
+    const [a, b, empty] = ['a', 'b', 'empty'].map((name) => join(directory, name));
+    await format(writeConfig(`log.dirs=${directory}/a,${directory}/b`), '--standalone');
+    const config = writeConfig(`log.dirs=${directory}/a,${directory}/b,${directory}/empty`);
     const { stderr } = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s']);
     expect(stderr).toContain(`delete ${a} and ${b}, which`);
     expect(stderr).not.toContain(empty);
@@ -99,8 +103,8 @@ describe('format', () => {
 
   test('with a static quorum, the snapshot has neither a kraft version nor voters', async () => {
     const result = await format(writeConfig('controller.quorum.voters=1@localhost:19093'));
-    expect(result.stdout).toContain(`Formatting metadata directory ${folder}/data with`);
-    const dump = await runCaptured(dumpLog, ['--deep-iteration', '--files', `${folder}/data/${CHECKPOINT}`]);
+    expect(result.stdout).toContain(`Formatting metadata directory ${directory}/data with`);
+    const dump = await runCaptured(dumpLog, ['--deep-iteration', '--files', `${directory}/data/${CHECKPOINT}`]);
     expect(dump.stdout).toContain('SnapshotHeader');
     expect(dump.stdout).not.toContain('KRaft');
   });
@@ -130,10 +134,10 @@ describe('format', () => {
   });
 });
 
-test('info lists the formatted folders and the problems', async () => {
+test('info lists the formatted directories and the problems', async () => {
   const config = writeConfig();
   expect(await runCaptured(tool, ['info', '-c', config])).toEqual({
-    stdout: `Found problem:\n  ${folder}/data does not exist\n\n`,
+    stdout: `Found problem:\n  ${directory}/data does not exist\n\n`,
     stderr: '',
     code: 1,
   });

@@ -5,17 +5,17 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { composeFiles } from '../../../../src/cli/ottla/compose/files.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
-/** The file names that are picked, relative to the folder. */
+/** The file names that are picked, relative to the directory. */
 const found = (given: readonly string[], env: Record<string, string> = {}) =>
-  composeFiles(given, folder, env).map((path) => path.slice(folder.length + 1));
+  composeFiles(given, directory, env).map((path) => path.slice(directory.length + 1));
 const write = (...names: string[]) => {
-  for (const name of names) writeFileSync(join(folder, name), '');
+  for (const name of names) writeFileSync(join(directory, name), '');
 };
 
 test('by default, the first of the usual file names is used, together with its override file', () => {
@@ -38,7 +38,7 @@ test('COMPOSE_FILE names the files, in the environment or in .env', () => {
   write('compose.yml');
   expect(found([], { COMPOSE_FILE: `b.yml${delimiter}a.yml` })).toEqual(['b.yml', 'a.yml']);
   expect(found([], { COMPOSE_FILE: 'b.yml,a.yml', COMPOSE_PATH_SEPARATOR: ',' })).toEqual(['b.yml', 'a.yml']);
-  writeFileSync(join(folder, '.env'), 'COMPOSE_FILE=d.yml\n');
+  writeFileSync(join(directory, '.env'), 'COMPOSE_FILE=d.yml\n');
   expect(found([])).toEqual(['d.yml']);
   expect(found([], { COMPOSE_FILE: '' })).toEqual(['compose.yml']);
 });

@@ -27,7 +27,7 @@ let topics = 0;
 sharedSetup(async () => {
   broker = await startBroker();
   cwd = createTempDir();
-  mkdirSync(join(cwd, 'folder'));
+  mkdirSync(join(cwd, 'subdir'));
   for (const [name, content] of Object.entries(FILES)) writeFileSync(join(cwd, name), content);
   return async () => {
     await broker.close();
@@ -66,7 +66,7 @@ test.each<[string[], string | Buffer, object[]]>([
 
 test.each<[string[], string, string]>([
   [file('order.json', 'missing'), '', 'missing does not exist'],
-  [file('order.json', 'folder'), '', 'folder is a directory'],
+  [file('order.json', 'subdir'), '', 'subdir is a directory'],
   [file('order.json', 'large'), '', 'large is too large'],
   [file('order.json', '-'), FILES.large, 'the input is too large'],
   [file('-', '/dev/stdin'), '', 'only once'],
@@ -98,7 +98,7 @@ test.each<[string[], string | Buffer, string]>([
   expect([code, ...stderr.trimEnd().split('\n')]).toEqual([0, expect.stringContaining(text)]);
 });
 
-test('a folder as the input is an error of both producers', async () => {
+test('a directory as the input is an error of both producers', async () => {
   const argv = ['--topic', 'unused', '--bootstrap-server', broker.bootstrapServers];
   const terminal = { stdin: false, stdout: false, stderr: false, isStdinDirectory: true };
   const io = () => Object.assign(new TestIo(), { terminal });

@@ -136,7 +136,7 @@ describe('the credential', () => {
     expect(await runLine('topics --profile staging -b RIGHT')).toMatchObject(failure('only for its own address'));
   });
 
-  test('keeps the files that it names, from any folder', async () => {
+  test('keeps the files that it names, from any directory', async () => {
     const authority = file('', 'ca.pem');
     await runLine(
       `profile add staging -b RIGHT -X ssl.truststore.location=${join(basename(dirname(authority)), 'ca.pem')}`,

@@ -44,7 +44,7 @@ test.each([
     'old',
   ],
   ['neither', {}, undefined],
-])('a node learns the folder of its cluster from %s', (_, given, expected) => {
+])('a node learns the directory of its cluster from %s', (_, given, expected) => {
   const { http } = nodeOptions(
     { ephemeral: true, ...given },
     brokerConfigs({ ephemeral: true }, new TestIo()),
@@ -56,18 +56,18 @@ test.each([
 });
 
 describe('the fault file', () => {
-  let folder: string;
+  let directory: string;
   let path: string;
   let file: { stop(): void } | undefined;
   const applied: (readonly number[])[] = [];
   beforeEach(() => {
-    folder = createTempDir();
-    path = join(folder, 'faults.json');
+    directory = createTempDir();
+    path = join(directory, 'faults.json');
     applied.length = 0;
   });
   afterEach(() => {
     file?.stop();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
   const watch = () => {
     file = watchNetworkPartitionFile(path, systemClock, (nodeIds) => applied.push(nodeIds));

@@ -27,7 +27,7 @@ describe('KAFKA_* variables', () => {
   });
 });
 
-describe('a listener or folder that an option replaces', () => {
+describe('a listener or directory that an option replaces', () => {
   const ONE = 'PLAINTEXT://localhost:9095';
   const warningsFor = (options: StartOptions, listenersOfVariable?: string): readonly string[] => {
     const io = Object.assign(new TestIo(), { env: { HOME: '/h', KAFKA_LISTENERS: listenersOfVariable } });
@@ -89,9 +89,9 @@ describe('--topic', () => {
   });
 });
 
-describe('the default data folder', () => {
+describe('the default data directory', () => {
   /** A container's user may have no account. */
-  function folderOfAccount(): string | undefined {
+  function directoryOfAccount(): string | undefined {
     try {
       return join(`${userInfo().homedir}/.local/share/ottla/broker`);
     } catch {
@@ -99,13 +99,13 @@ describe('the default data folder', () => {
     }
   }
 
-  test('follows XDG, Windows or the home folder', () => {
+  test('follows XDG, Windows or the home directory', () => {
     expect(defaultDirectory('broker', { XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe(join('/x/ottla/broker'));
     expect(defaultDirectory('broker', { XDG_DATA_HOME: 'relative', HOME: '/h' }, 'linux')).toBe(
       join('/h/.local/share/ottla/broker'),
     );
-    expect(defaultDirectory('broker', { HOME: '' }, 'linux')).toBe(folderOfAccount());
-    expect(defaultDirectory('broker', {}, 'linux')).toBe(folderOfAccount());
+    expect(defaultDirectory('broker', { HOME: '' }, 'linux')).toBe(directoryOfAccount());
+    expect(defaultDirectory('broker', {}, 'linux')).toBe(directoryOfAccount());
     expect(defaultDirectory('broker', { LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe(join('/l/ottla/broker'));
   });
 });

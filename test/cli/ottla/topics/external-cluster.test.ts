@@ -76,11 +76,11 @@ describe('a guest', () => {
 
   test("fetches nothing to explain a group below the table of Kafka's tool, and suggests commands with its settings", async () => {
     const io = new InteractiveIo();
-    const folder = createTempDir();
-    const file = join(folder, 'login.properties');
+    const directory = createTempDir();
+    const file = join(directory, 'login.properties');
     writeFileSync(file, 'client.id=guest');
     const describing = () => ottla(`consumer-groups --describe --group late --command-config ${file}`, { io });
-    expect(await fetchesOf(describing).finally(() => removeTempDir(folder))).toBe(0);
+    expect(await fetchesOf(describing).finally(() => removeTempDir(directory))).toBe(0);
     expect(io.stdout.text).toMatch(/ottla consume .*--command-config/);
   });
 

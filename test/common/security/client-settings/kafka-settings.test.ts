@@ -25,11 +25,11 @@ import { seedOf } from '../../../support/seeds.ts';
 
 type Given = Record<string, string>;
 
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 
 function write(name: string, text: string | Buffer): string {
-  writeFileSync(join(folder, name), text);
+  writeFileSync(join(directory, name), text);
   return name;
 }
 
@@ -37,7 +37,7 @@ const mapOf = (given: Given) => new Map(Object.entries(given));
 
 function merged(...layers: Given[]): Given {
   const all = layers.map((given, i) => ({ origin: `file${i}`, properties: mapOf(given), isShared: true }));
-  return Object.fromEntries(toKafkaSettings(all, folder));
+  return Object.fromEntries(toKafkaSettings(all, directory));
 }
 
 const optionsOf = (settings: Given) => Object.fromEntries(parseJaasConfig(settings['sasl.jaas.config'] ?? '').options);
@@ -232,7 +232,7 @@ describe('certificates', () => {
         ]),
       ),
     );
-    mkdirSync(join(folder, 'authorities'));
+    mkdirSync(join(directory, 'authorities'));
     write('authorities/ca.crt', TEST_CA.certificate);
     write('authorities/notes', Buffer.of(0, 1, 2));
     const files = { ...pair, 'ssl.ca.location': 'authorities' };
@@ -279,17 +279,17 @@ test("an application's own user in a file switches SASL on only with a password"
 test("a backslash is an escape in Java's file, and not in kcat's, also for OTTLA_USE", () => {
   const lines = 'security.protocol=sasl_plaintext\nsasl.mechanism=PLAIN\n';
   const path = write('kcat.conf', `# kcat\r\n${lines}sasl.username=a\\u\r\n  sasl.password=b\\\nclient.id=c\n`);
-  const { properties } = externalClusterSettings({ OTTLA_USE: 'a:1', OTTLA_COMMAND_CONFIG: path }, folder);
+  const { properties } = externalClusterSettings({ OTTLA_USE: 'a:1', OTTLA_COMMAND_CONFIG: path }, directory);
   expect(optionsOf(Object.fromEntries(properties))).toEqual({ username: 'a\\u', password: 'b\\' });
   for (const more of ['', 'compression.codec=gzip\nssl.truststore.type=PEM\n'])
     expect(
-      readClientConfigFile(write('java.properties', `${lines + more}client.id=a\\\\b\n`), folder).get('client.id'),
+      readClientConfigFile(write('java.properties', `${lines + more}client.id=a\\\\b\n`), directory).get('client.id'),
     ).toBe('a\\b');
 });
 
 test("kcat's file has the escapes of Java for : and =", () => {
   const path = write('escapes.conf', 'metadata.broker.list=a\\:1\nsasl.password=b\\=\\\\:\\n\n');
-  expect([...readClientConfigFile(path, folder).values()]).toEqual(['a:1', 'b=:\\n']);
+  expect([...readClientConfigFile(path, directory).values()]).toEqual(['a:1', 'b=:\\n']);
 });
 
 test('every spelling of a secret is hidden, and no other setting', () => {

@@ -16,16 +16,16 @@ import { Der } from '../../../../src/common/security/key-stores/der-reader.ts';
 import { readStores, storeWarnings } from '../../../../src/common/security/key-stores/stores.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 
 const fixture = (name: string): string => fileURLToPath(new URL(`fixtures/${name}`, import.meta.url));
 const textOf = (name: string): string => readFileSync(fixture(name), 'utf8');
 const other = createCa({ subject: 'CN=other', nowMs: Date.now(), random: systemRandom });
 
 function written(name: string, content: string | Buffer): string {
-  writeFileSync(join(folder, name), content);
-  return join(folder, name);
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
 }
 
 /** Reads the configs `ssl.<name>`, and returns the common names of the certificates. */

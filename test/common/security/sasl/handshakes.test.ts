@@ -24,7 +24,7 @@ sharedSetup(async () => {
   nodes = new Nodes();
   const listeners = 'PLAINTEXT://localhost:0,LOGIN://localhost:0,SIGNED://localhost:0';
   broker = await nodes.start(
-    { ...loginConfigs(nodes.folder), listeners },
+    { ...loginConfigs(nodes.directory), listeners },
     { environment: { leniencies: lenienciesOf(true) } },
   );
   await addUsers(broker);

@@ -32,13 +32,13 @@ const EC = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const STRANGER = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const SESSION_MS = 600_000;
 
-/** The configs of the listeners LOGIN and SIGNED. Writes the key set of SIGNED into a folder. */
-export function loginConfigs(folder: string) {
+/** The configs of the listeners LOGIN and SIGNED. Writes the key set of SIGNED into a directory. */
+export function loginConfigs(directory: string) {
   const keys = Object.entries({ rsa: RSA, ec: EC }).map(([kid, { publicKey }]) => ({
     kid,
     ...publicKey.export({ format: 'jwk' }),
   }));
-  const path = join(folder, 'jwks.json');
+  const path = join(directory, 'jwks.json');
   writeFileSync(path, JSON.stringify({ keys }));
   return {
     'listener.security.protocol.map':

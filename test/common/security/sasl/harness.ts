@@ -37,9 +37,9 @@ export class JumpingClock implements Clock {
   }
 }
 
-/** Nodes in this process, with a common folder and a common log. */
+/** Nodes in this process, with a common directory and a common log. */
 export class Nodes {
-  readonly folder = createTempDir();
+  readonly directory = createTempDir();
   /** The lines of all levels. */
   readonly log: string[] = [];
   readonly #started: BrokerServer[] = [];
@@ -49,7 +49,7 @@ export class Nodes {
     const all = {
       listeners: 'PLAINTEXT://localhost:0,LOGIN://localhost:0',
       'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,LOGIN:SASL_PLAINTEXT',
-      'log.dirs': join(this.folder, `node-${this.#started.length}`),
+      'log.dirs': join(this.directory, `node-${this.#started.length}`),
       'controlled.shutdown.enable': 'false',
       // A jump of the clock must not fence the broker.
       'broker.session.timeout.ms': '1000000000',
@@ -73,6 +73,6 @@ export class Nodes {
 
   async close(): Promise<void> {
     for (const server of this.#started.splice(0).reverse()) await server.close();
-    removeTempDir(this.folder);
+    removeTempDir(this.directory);
   }
 }

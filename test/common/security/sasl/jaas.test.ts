@@ -48,7 +48,7 @@ test('a file must end its sections, and may use system properties', () => {
 });
 
 test("a JAAS file serves broker and client, and a listener's own section has priority", async () => {
-  const path = join(nodes.folder, 'jaas.conf');
+  const path = join(nodes.directory, 'jaas.conf');
   writeFileSync(
     path,
     `// For all listeners.

@@ -123,8 +123,8 @@ test.each(['all', '0'])('a session ends, and our producer with acks=%s renews it
 
 test('users of kafka-storage and kafka-configs authenticate, and a session ends with its delegation token', async () => {
   const clock = new JumpingClock();
-  const data = withSlashes(join(nodes.folder, 'formatted'));
-  const path = join(nodes.folder, 'server.properties');
+  const data = withSlashes(join(nodes.directory, 'formatted'));
+  const path = join(nodes.directory, 'server.properties');
   const configs = {
     ...SCRAM,
     'process.roles': 'broker,controller',
@@ -280,7 +280,7 @@ test('tokens and keys come from an identity provider, whose keys may change', as
   };
   expect(await list(`http://127.0.0.1:${port}/token`, 'right')).toEqual([]);
   await expect(list(`http://127.0.0.1:${port}/token`, 'wrong')).rejects.toThrow('the answer has the status 401');
-  const path = join(nodes.folder, 'token');
+  const path = join(nodes.directory, 'token');
   writeFileSync(path, `${tokenBy(oldKey)}\n`);
   expect(await list(`file:${path}`)).toEqual([]);
 

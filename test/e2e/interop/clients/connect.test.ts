@@ -31,13 +31,13 @@ const sourceOf = (topic: string, count: number) => ({ 'connector.class': 'Number
 const sinkOf = (topic: string) => ({ 'connector.class': 'Numbers$Sink', topics: topic, file: `${topic}.txt` });
 
 describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout: 600_000 }, () => {
-  let folder: string;
+  let directory: string;
   let broker: ServedBroker;
   let worker: BackgroundProcess | undefined;
 
   beforeAll(async () => {
-    folder = createTempDir();
-    const plugin = join(folder, 'plugins/numbers');
+    directory = createTempDir();
+    const plugin = join(directory, 'plugins/numbers');
     mkdirSync(join(plugin, 'META-INF/services'), { recursive: true });
     for (const kind of ['Source', 'Sink']) {
       const service = `org.apache.kafka.connect.${kind.toLowerCase()}.${kind}Connector`;
@@ -59,7 +59,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   afterEach(async () => void (await worker?.stop('SIGKILL')));
   afterAll(async () => {
     await broker.stop();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   function startWorker(mainClass: string, properties: string, ...connectorFiles: string[]): BackgroundProcess {
@@ -67,7 +67,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
     // A search for plug-ins in all classes takes long, and a busy machine must not end the worker's session.
     const patient =
       'plugin.discovery=service_load\nsession.timeout.ms=60000\ntask.shutdown.graceful.timeout.ms=60000\n';
-    writeFileSync(join(folder, 'worker.properties'), here + patient);
+    writeFileSync(join(directory, 'worker.properties'), here + patient);
     const java = [
       ...['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', jars],
       ...[
@@ -76,7 +76,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
       ],
     ];
     const main = [`org.apache.kafka.connect.cli.${mainClass}`, 'worker.properties', ...connectorFiles];
-    worker = new BackgroundProcess('java', [...java, ...main], { cwd: folder });
+    worker = new BackgroundProcess('java', [...java, ...main], { cwd: directory });
     return worker;
   }
 
@@ -92,7 +92,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
   }
 
   async function expectNumbers(topic: string, count: number): Promise<void> {
-    const path = join(folder, `${topic}.txt`);
+    const path = join(directory, `${topic}.txt`);
     const sunk = await untilWorker(`the sink has the number ${count - 1}`, () => {
       const lines = existsSync(path) ? linesOf(readFileSync(path, 'utf8')) : [];
       return lines.includes(String(count - 1)) ? lines : undefined;
@@ -142,7 +142,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
 
   test('a standalone worker moves the records of its source to its sink', async () => {
     for (const [name, config] of Object.entries({ reader: sourceOf('alone', COUNT), writer: sinkOf('alone') }))
-      writeFileSync(join(folder, `${name}.json`), JSON.stringify({ name, config }));
+      writeFileSync(join(directory, `${name}.json`), JSON.stringify({ name, config }));
     startWorker('ConnectStandalone', STANDALONE, 'reader.json', 'writer.json');
     await expectNumbers('alone', COUNT);
   });

@@ -55,7 +55,7 @@ describe('a cluster of three', () => {
     );
   });
 
-  test('starting twice is harmless, and stop, restart and add-broker find the cluster by its folder', async () => {
+  test('starting twice is harmless, and stop, restart and add-broker find the cluster by its directory', async () => {
     const again = JSON.parse(await cluster.runSubcommand('start', '--detach')) as { nodes: { pid: number }[] };
     expect(again.nodes.map(({ pid }) => pid)).toEqual(cluster.started.nodes.map(({ pid }) => pid));
     await cluster.runSubcommand('stop', '2');

@@ -40,7 +40,7 @@ const CONFIG = [
 ];
 
 describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_v2', () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   let cluster: TestCluster;
   let application: BackgroundProcess;
 
@@ -87,17 +87,17 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     const options = [
       '-XX:TieredStopAtLevel=1',
       '-XX:+UseSerialGC',
-      `-Djava.io.tmpdir=${folder}`,
+      `-Djava.io.tmpdir=${directory}`,
       '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
     ];
     const main = ['-cp', join(jars, '*'), join(program, 'WordCount.java')];
-    application = new BackgroundProcess('java', [...options, ...main, cluster.bootstrap, folder]);
+    application = new BackgroundProcess('java', [...options, ...main, cluster.bootstrap, directory]);
   }, 300_000);
 
   afterAll(async () => {
     await application?.stop('SIGKILL');
     await cluster?.purge();
-    removeTempDir(folder);
+    removeTempDir(directory);
   }, 60_000);
 
   test('in the flow, all clients of an application are one box between its topics', {

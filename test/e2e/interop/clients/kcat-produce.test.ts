@@ -57,14 +57,14 @@ function linesCase(random: Random): { argv: string[]; stdin: Buffer; count: numb
 
 describe.skipIf(isMissing('kcat'))('kcat and ottla', () => {
   let broker: Broker;
-  let folder: string;
+  let directory: string;
   beforeAll(async () => {
     broker = await startBroker();
-    folder = createTempDir();
+    directory = createTempDir();
   });
   afterAll(async () => {
     await broker.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   const stored = async (topic: string) =>
@@ -97,8 +97,8 @@ describe.skipIf(isMissing('kcat'))('kcat and ottla', () => {
     const random = seededRandom(seedOf(1));
     const contents = [Buffer.from('\ufeff{\r\n}\r\n'), ...some(8, () => random.bytes(1 + random.int(100_000)))];
     const files = contents.map((content, index) => {
-      writeFileSync(join(folder, String(index)), content);
-      return join(folder, String(index));
+      writeFileSync(join(directory, String(index)), content);
+      return join(directory, String(index));
     });
     await compare('files', ['-k', 'anna', '-H', 'via=web'], Buffer.alloc(0), files, files.length);
   });

@@ -22,8 +22,8 @@ const FILE_COUNT = Number(process.env['OTTLA_KCAT_FILES'] ?? 24);
 const PASSWORDS = ['plain', 'a"b\\c', "\\u\\n'; x=#", 'ends\\', 'pässwört€', '% y:z'];
 
 describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
-  const folder = createTempDir();
-  const file = (name: string): string => join(folder, name);
+  const directory = createTempDir();
+  const file = (name: string): string => join(directory, name);
   const write = (name: string, text: string | Buffer): string => {
     writeFileSync(file(name), text);
     return file(name);
@@ -79,7 +79,7 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
   });
   afterAll(async () => {
     await broker.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   /** The settings of the file with a number. Each choice goes round its list, and the seed adds the rest. */

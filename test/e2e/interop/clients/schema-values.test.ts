@@ -15,13 +15,13 @@ const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.ca
 const seeds = seedsOf(0, 80, 'OTTLA_VALUE_SEEDS');
 
 test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeout: 600_000 }, async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-values-'));
+  const directory = mkdtempSync(join(tmpdir(), 'ottla-values-'));
   const broker = await serve();
   onTestFinished(async () => {
     await broker.stop();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
-  const misfitsFile = join(folder, 'misfits.json');
+  const misfitsFile = join(directory, 'misfits.json');
   const { stdout, stderr, code } = await run(
     python,
     [

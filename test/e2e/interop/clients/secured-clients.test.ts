@@ -34,8 +34,8 @@ import {
 } from './secured/harness.ts';
 
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
-const folder = createTempDir();
-const file = (name: string): string => join(folder, name);
+const directory = createTempDir();
+const file = (name: string): string => join(directory, name);
 const addresses = { SSL: '', SASL_PLAINTEXT: '', SASL_SSL: '' };
 const SCOPE = 'kafka';
 
@@ -218,7 +218,7 @@ function expectOutcomes(attempts: readonly Attempt[], outcomes: readonly string[
 
 describe('clients of a secured broker', () => {
   beforeAll(async () => {
-    writeCertificates(folder);
+    writeCertificates(directory);
     for (const protocol of ['SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const)
       addresses[protocol] = `localhost:${await freePort()}`;
     const controller = `localhost:${await freePort()}`;
@@ -297,7 +297,7 @@ describe('clients of a secured broker', () => {
   }, 120_000);
   afterAll(async () => {
     await broker.stop();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   test.skipIf(isMissing(apacheKafka, 'java'))(

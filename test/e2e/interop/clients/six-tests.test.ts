@@ -20,12 +20,12 @@ import { until } from '../../../support/wait.ts';
 
 const programs = join(repository, 'test/e2e/interop/clients/six-tests');
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 
 async function goCommand(): Promise<string[]> {
-  await linesOf('go', ['build', '-C', 'test/e2e/interop/clients/franz-go', '-o', join(folder, 'app'), './app']);
-  return [join(folder, 'app')];
+  await linesOf('go', ['build', '-C', 'test/e2e/interop/clients/franz-go', '-o', join(directory, 'app'), './app']);
+  return [join(directory, 'app')];
 }
 
 async function javaCommand(): Promise<string[]> {

@@ -1,7 +1,7 @@
 /** Goal: the results that the tests of mounts expect are those of `docker compose config`. */
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { PROJECT_FOLDERS, writeMountCases } from '../../../local/compose/mount-cases.ts';
+import { PROJECT_DIRECTORIES, writeMountCases } from '../../../local/compose/mount-cases.ts';
 import { createTempDir, isMissing, removeTempDir, run } from '../../../support/processes.ts';
 
 interface Config {
@@ -12,7 +12,7 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
   const root = createTempDir();
   afterAll(() => removeTempDir(root));
 
-  test.each(PROJECT_FOLDERS)('confirms the mounts of a project in the directory %s', async (name) => {
+  test.each(PROJECT_DIRECTORIES)('confirms the mounts of a project in the directory %s', async (name) => {
     const home = join(root, 'home');
     const { file, cases } = writeMountCases(join(root, name), home);
     const judged = await run('docker-compose', ['-f', file, 'config', '--format', 'json'], { env: { HOME: home } });

@@ -57,8 +57,8 @@ const ACCEPTED: Record<string, Project> = {
   'paths and quotes in .env': one(`${KAFKA}    env_file: .env\n`, {
     '.env': `\ufeffA="C:\\Users\\me\\certs"\nB='it\\'s'\nC=#abc\nD="pa\\ss"\nE=pa$word\nF="a" G=b`,
   }),
-  'a folder called .env': one(USES_A, { '.env/pyvenv.cfg': '' }),
-  'the .env of the working folder, then that of the project': {
+  'a directory called .env': one(USES_A, { '.env/pyvenv.cfg': '' }),
+  'the .env of the working directory, then that of the project': {
     ...one(`${USES_A}    hostname: $B\n`, { '.env': 'A=up\nB=up', 'sub/.env': 'A=here' }),
     cwd: 'sub',
   },

@@ -25,7 +25,7 @@ const USER_NETWORK = 'br-0123456789ab';
 /** The exit code of curl when nothing listens. */
 const NO_CONNECTION = 7;
 
-let folder: string;
+let directory: string;
 let host: Machine;
 /** A container on a network of a compose file. The default bridge has no container, and so no carrier. */
 let onBridge: Machine;
@@ -111,9 +111,9 @@ async function occupy(address: string, port: number): Promise<void> {
 
 /** Writes a compose file, and returns the first words of the commands for it. */
 function composeProject(name: string, text: string): string[] {
-  mkdirSync(join(folder, name));
-  writeFileSync(join(folder, name, 'compose.yaml'), text);
-  const words = ['compose', '-f', join(folder, name, 'compose.yaml')];
+  mkdirSync(join(directory, name));
+  writeFileSync(join(directory, name, 'compose.yaml'), text);
+  const words = ['compose', '-f', join(directory, name, 'compose.yaml')];
   cleanUps.push(() => ottla(...words, 'down', '-v'));
   return words;
 }
@@ -121,8 +121,8 @@ function composeProject(name: string, text: string): string[] {
 // The usual ports are free here, because the host has a network of its own.
 describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_000 }, () => {
   beforeAll(async () => {
-    folder = createTempDir();
-    host = await Machine.create(folder);
+    directory = createTempDir();
+    host = await Machine.create(directory);
     await host.addBridge('docker0', `${GATEWAY}/16`);
     await host.addBridge(USER_NETWORK, '172.18.0.1/16');
     onBridge = await host.addContainer(USER_NETWORK, '172.18.0');
@@ -134,7 +134,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
   });
   afterAll(async () => {
     await host.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   test('without the option a container gets nothing, or an address that it cannot use', async () => {
@@ -202,7 +202,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
   });
 
   test("a bridge that appears later is served, also Podman's", async () => {
-    const laptop = await Machine.create(folder);
+    const laptop = await Machine.create(directory);
     cleanUps.push(() => laptop.close());
     const broker = startOn(laptop, 'serve', '--ephemeral', '--until-stdin-ends', '--containers', '--topic', 'late');
     await broker.untilPrinted(/there is no bridge of Docker or Podman/);

@@ -15,18 +15,18 @@ import { CONFLUENT, GO, MAPPED_PORT, MODULES, type ModuleStart, NODE_WITH_SCRAM,
 const STORES = join(repository, 'test/common/security/key-stores/fixtures');
 const isSkipped = cannotRunImage();
 
-let folder: string;
+let directory: string;
 let image: Image;
 let engine: Engine;
 
 if (!isSkipped) {
   beforeAll(async () => {
-    folder = createTempDir();
-    image = await buildImage(folder);
+    directory = createTempDir();
+    image = await buildImage(directory);
   }, 850_000);
-  afterAll(() => removeTempDir(folder));
+  afterAll(() => removeTempDir(directory));
   beforeEach(async () => {
-    engine = await Engine.start(image, folder);
+    engine = await Engine.start(image, directory);
   });
   afterEach(() => engine.close());
 }
@@ -59,9 +59,9 @@ async function started(options: ContainerOptions = {}): Promise<{ container: Con
   return { container, log };
 }
 
-/** A folder for a volume, with empty files. */
+/** A directory for a volume, with empty files. */
 function volume(files: readonly string[] = [], mode = 0o777, name = ''): string {
-  const path = join(mkdtempSync(join(folder, 'volume-')), name);
+  const path = join(mkdtempSync(join(directory, 'volume-')), name);
   mkdirSync(path, { recursive: true });
   for (const file of files) {
     mkdirSync(dirname(join(path, file)), { recursive: true });
@@ -72,7 +72,7 @@ function volume(files: readonly string[] = [], mode = 0o777, name = ''): string 
   return path;
 }
 
-/** Runs a container that ends by itself. Its default command only writes the properties and prints the data folder. */
+/** Runs a container that ends by itself. Its default command only writes the properties and prints the data directory. */
 async function finished(options: ContainerOptions) {
   const command = ['bash', '-c', `${CONFLUENT}/configure && sed -n 's/^log.dirs=//p' /etc/kafka/kafka.properties`];
   const container = await engine.create({ command, ...options });
@@ -264,7 +264,7 @@ describe.skipIf(isSkipped)('volumes', () => {
       /logs is not writable .* id 7: .*-R 7:8/,
     ],
     [() => ({ isReadOnly: true }), /\/etc\/kafka is not writable for the user id 1000: .*--volume \/etc\/kafka\n/],
-  ])('an unwritable folder is named with the user and the remedy (%#)', async (options, message) => {
+  ])('an unwritable directory is named with the user and the remedy (%#)', async (options, message) => {
     expect(await finished(options())).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
   });
 });

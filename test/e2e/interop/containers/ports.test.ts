@@ -4,15 +4,15 @@ import { createTempDir, isMissing, removeTempDir } from '../../../support/proces
 import { Machine, NETWORK_PROGRAMS, OTTLA } from './containers/network.ts';
 
 describe.skipIf(isMissing(...NETWORK_PROGRAMS))('a fixed port', () => {
-  let folder: string;
+  let directory: string;
   let machine: Machine;
   beforeEach(async () => {
-    folder = createTempDir();
-    machine = await Machine.create(folder);
+    directory = createTempDir();
+    machine = await Machine.create(directory);
   });
   afterEach(async () => {
     await machine.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   const serve = (port: number) => [...OTTLA, 'serve', '--ephemeral', '--until-stdin-ends', '--port', String(port)];

@@ -1,5 +1,5 @@
 /**
- * Goal: after many crashes during compaction, segment rolls and snapshots, the data folder is still valid for Apache
+ * Goal: after many crashes during compaction, segment rolls and snapshots, the data directory is still valid for Apache
  * Kafka: it recovers every acknowledged record, and kafka-dump-log finds no error.
  */
 
@@ -25,23 +25,23 @@ import { runCrashes } from '../../crash/run.ts';
 const DEATHS = IS_FULL_RUN ? 25 : 12;
 
 describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   let kafka: BackgroundProcess | undefined;
   let isDone = false;
   beforeAll(() => run(apacheKafka, ['install'], { timeoutMs: 110_000 }));
   afterEach(async () => {
     await kafka?.stop('SIGKILL');
-    // A failed test keeps the folder for inspection.
-    if (isDone) removeTempDir(folder);
+    // A failed test keeps the directory for inspection.
+    if (isDone) removeTempDir(directory);
   });
 
   test('Apache Kafka recovers everything that ottla acknowledged', async () => {
     const goesOn = ({ kills, checks }: { kills: number; checks: number }) => kills < DEATHS || checks < DEATHS / 2;
-    const { failed, world } = await runCrashes({ seed: seedOf(2), folder, faults: ['kill'], goesOn });
-    expect(failed, folder).toBeUndefined();
+    const { failed, world } = await runCrashes({ seed: seedOf(2), directory, faults: ['kill'], goesOn });
+    expect(failed, directory).toBeUndefined();
 
     const port = await freePort();
-    kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port)], { env: { HEAP: '-Xmx384m' } });
+    kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port)], { env: { HEAP: '-Xmx384m' } });
     // Kafka logs to stderr.
     await until('Apache Kafka has started', () => kafka?.stderr.includes('Kafka Server started'), 150_000);
     const connection = await connectTo(`127.0.0.1:${port}`);
@@ -49,7 +49,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
     connection.close();
     await kafka.stop('SIGTERM', 60_000);
 
-    const data = join(folder, 'data');
+    const data = join(directory, 'data');
     const logs = readdirSync(data, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.log'));
     const files = logs.map((name) => join(data, name)).join(',');
     const dumped = await run(apacheKafka, ['kafka-dump-log', '--deep-iteration', '--files', files], {

@@ -27,7 +27,7 @@ import { until } from '../../../support/wait.ts';
  * differs).
  */
 const ONE_BROKER = {
-  'admin/log-dirs': 'lists the folders of every broker',
+  'admin/log-dirs': 'lists the directories of every broker',
   'admin/api-versions': 'lists every broker',
   'admin/api-versions-all': 'lists every broker',
   'admin/metadata-quorum': 'names the one voter and its id',
@@ -69,7 +69,7 @@ const HOUR_MS = 3_600_000;
 const ourTools = join(repository, 'bin');
 
 describe.skipIf(isMissing('python3'))('the conformance kit', () => {
-  const folders: string[] = [];
+  const directories: string[] = [];
   const stops: (() => Promise<unknown>)[] = [];
   let names: string[] = [];
   beforeAll(async () => {
@@ -77,17 +77,17 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   });
   afterAll(async () => {
     for (const stop of stops) await stop();
-    for (const folder of folders) removeTempDir(folder);
+    for (const directory of directories) removeTempDir(directory);
   });
 
-  function newFolder(): string {
-    const folder = createTempDir();
-    folders.push(folder);
-    return folder;
+  function newDirectory(): string {
+    const directory = createTempDir();
+    directories.push(directory);
+    return directory;
   }
 
   async function ourBroker(...options: string[]): Promise<{ broker: ServedBroker; dataDir: string }> {
-    const dataDir = join(newFolder(), 'data');
+    const dataDir = join(newDirectory(), 'data');
     const broker = await serve(['--host', 'localhost', '--port', String(await freePort()), ...options], { dataDir });
     stops.push(() => broker.stop());
     return { broker, dataDir };
@@ -113,7 +113,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       const port = await freePort();
       const cluster = await TestCluster.start(['--port', String(port)]);
       stops.push(() => cluster.purge());
-      const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
+      const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newDirectory()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name) && !(name in ONE_BROKER));
       await expectPasses({ ...kit, laggingBrokers: cluster.bootstrap }, meant);
     },
@@ -133,13 +133,13 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
   test.skipIf(isMissing(apacheKafka, 'java'))(
     'passes with our tools on an Apache Kafka broker',
     async () => {
-      const folder = newFolder();
+      const directory = newDirectory();
       const port = await freePort();
       const settings = ['group.initial.rebalance.delay.ms=0'];
-      const broker = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...settings]);
+      const broker = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...settings]);
       stops.push(() => broker.stop('SIGKILL'));
       await until('Apache Kafka has started', () => broker.stderr.includes('Kafka Server started'), 120_000);
-      const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
+      const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(directory, 'data') };
       await expectPasses({ ...kit, laggingBrokers: kit.bootstrap }, names);
     },
     HOUR_MS,

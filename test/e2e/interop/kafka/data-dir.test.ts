@@ -1,7 +1,7 @@
 /**
- * Goal: the data folder has Kafka's format. Apache Kafka starts on a folder written by ottla and serves all of it,
- * ottla starts on a folder written by Apache Kafka, and kafka-dump-log finds no error in any file. Both continue the
- * states in the folder `states` on copies of one folder, and give the same responses.
+ * Goal: the data directory has Kafka's format. Apache Kafka starts on a directory written by ottla and serves all of it,
+ * ottla starts on a directory written by Apache Kafka, and kafka-dump-log finds no error in any file. Both continue the
+ * states in the directory `states` on copies of one directory, and give the same responses.
  */
 
 import { cpSync, existsSync, readdirSync } from 'node:fs';
@@ -45,18 +45,18 @@ const CONFIG = [
   'share.coordinator.state.topic.num.partitions=3',
 ];
 
-describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () => {
-  const folders: string[] = [];
+describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data directory', () => {
+  const directories: string[] = [];
   const processes: BackgroundProcess[] = [];
   beforeAll(() => run(apacheKafka, ['install'], { timeoutMs: 110_000 }));
   afterEach(async () => {
     await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-    for (const folder of folders.splice(0)) removeTempDir(folder);
+    for (const directory of directories.splice(0)) removeTempDir(directory);
   });
 
-  function folder(): string {
+  function newDirectory(): string {
     const made = createTempDir();
-    folders.push(made);
+    directories.push(made);
     return made;
   }
 
@@ -88,9 +88,9 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     return Promise.all(STATES.map((write) => write(bootstrap)));
   }
 
-  /** Starts Apache Kafka on the folder of a stopped broker, and ottla on a copy of it. */
+  /** Starts Apache Kafka on the directory of a stopped broker, and ottla on a copy of it. */
   async function startBoth(directory: string, states: readonly WrittenState[]) {
-    const copy = join(folder(), 'data');
+    const copy = join(newDirectory(), 'data');
     for (const state of states) state.whileStopped?.(join(directory, 'data'));
     cpSync(join(directory, 'data'), copy, { recursive: true, preserveTimestamps: true });
     const theirs = await startApacheKafka(directory);
@@ -198,12 +198,12 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
   /** Each run of the tool starts a JVM, so it gets many files at once. */
   async function dumpEveryFile(dataDir: string): Promise<void> {
     const paths = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
-    for (const [decoder, folders] of [
+    for (const [decoder, directories] of [
       ['--deep-iteration', /^(?:kept-.*-\d+\/|__consumer_offsets-0\/.*\.log$)/],
       ['--cluster-metadata-decoder', /^__cluster_metadata-0\//],
     ] as const) {
       const files = paths.filter(
-        (path) => folders.test(path) && /\.(log|index|timeindex|snapshot|checkpoint)$/.test(path),
+        (path) => directories.test(path) && /\.(log|index|timeindex|snapshot|checkpoint)$/.test(path),
       );
       const args = ['kafka-dump-log', decoder, '--files', files.map((path) => join(dataDir, path)).join(',')];
       const { stdout, stderr } = await run(apacheKafka, args, { timeoutMs: 110_000 });
@@ -219,8 +219,8 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     }
   }
 
-  test('Apache Kafka takes over partitions that have no folder yet', async () => {
-    const directory = folder();
+  test('Apache Kafka takes over partitions that have no directory yet', async () => {
+    const directory = newDirectory();
     const dataDir = join(directory, 'data');
     const write = async (bootstrap: string, partition: number) => {
       const args = ['-b', bootstrap, '-P', '-t', 'wide', '-p', String(partition)];
@@ -238,10 +238,10 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     expect(`${process.stdout}${process.stderr}`).not.toMatch(/ERROR.*wide-/);
   }, 300_000);
 
-  test('Apache Kafka serves every record, offset, topic id and config of a folder that ottla wrote', async () => {
-    const directory = folder();
+  test('Apache Kafka serves every record, offset, topic id and config of a directory that ottla wrote', async () => {
+    const directory = newDirectory();
     const dataDir = join(directory, 'data');
-    // A seed leaves a file of ottla's own in the folder.
+    // A seed leaves a file of ottla's own in the directory.
     const ours = await startOttla(dataDir, '--seed', seedFile('topics: [seeded]'));
     expect(existsSync(join(dataDir, 'ottla-seeds.json'))).toBe(true);
     const states = await writeStates(ours.bootstrap);
@@ -276,8 +276,8 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     await back.stop();
   }, 300_000);
 
-  test('ottla serves every record, offset, topic id and config of a folder that Apache Kafka wrote', async () => {
-    const directory = folder();
+  test('ottla serves every record, offset, topic id and config of a directory that Apache Kafka wrote', async () => {
+    const directory = newDirectory();
     const { bootstrap, process } = await startApacheKafka(directory);
     const states = await writeStates(bootstrap);
     const { contents, topics } = await fill(bootstrap);
@@ -291,8 +291,8 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     expect((await ours.stop()).code).toBe(0);
   }, 300_000);
 
-  test('ottla and Apache Kafka refuse a folder that the other one is using', async () => {
-    const directory = folder();
+  test('ottla and Apache Kafka refuse a directory that the other one is using', async () => {
+    const directory = newDirectory();
     const dataDir = join(directory, 'data');
     const apache = await startApacheKafka(directory);
     const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir]);

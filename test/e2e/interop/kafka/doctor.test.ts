@@ -24,10 +24,12 @@ const { call } = practice();
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   test('an open transaction holds back a group, until the command of the doctor ends it', async () => {
-    const folder = createTempDir();
-    cleanUp.push(() => removeTempDir(folder));
+    const directory = createTempDir();
+    cleanUp.push(() => removeTempDir(directory));
     const port = await freePort();
-    const kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port)], { env: { HEAP: '-Xmx384m' } });
+    const kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port)], {
+      env: { HEAP: '-Xmx384m' },
+    });
     cleanUp.push(() => kafka.stop('SIGKILL'));
     await until('Kafka has started', () => /Kafka Server started/.test(kafka.stdout + kafka.stderr), 90_000);
     const address = `localhost:${port}`;

@@ -14,7 +14,7 @@ import { listOffsetsAt, OffsetSpec } from '../../../../src/client/admin/topics/o
 import { createTopics } from '../../../../src/client/admin/topics/topic-changes.ts';
 import { unwrapResults } from '../../../../src/client/results.ts';
 import { type StartBrokerOptions, startBroker, startCluster } from '../../../../src/index.ts';
-import { committed, folderWith, seedFile, valuesOf, withAdmin } from '../../../services/test-api/seeds/harness.ts';
+import { committed, directoryWith, seedFile, valuesOf, withAdmin } from '../../../services/test-api/seeds/harness.ts';
 import { findChromium, openPage, startBrowser } from '../../../support/browser.ts';
 import { ottla } from '../../../support/built-ottla.ts';
 import {
@@ -43,13 +43,13 @@ const FOREIGN = { topics: ['foreign'], groups: ['foreign-group'], transactions: 
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   const kafka = { bootstrapServers: '' };
-  let folder: string;
+  let directory: string;
   let server: BackgroundProcess;
 
   beforeAll(async () => {
-    folder = createTempDir();
+    directory = createTempDir();
     const port = await freePort();
-    server = new BackgroundProcess(apacheKafka, ['broker', folder, String(port)], { env: { HEAP: '-Xmx384m' } });
+    server = new BackgroundProcess(apacheKafka, ['broker', directory, String(port)], { env: { HEAP: '-Xmx384m' } });
     await until('Kafka has started', () => /Kafka Server started/.test(server.stdout + server.stderr), 120_000);
     kafka.bootstrapServers = `localhost:${port}`;
     await withAdmin(kafka, async (client) => {
@@ -63,7 +63,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
   }, 240_000);
   afterAll(async () => {
     await server.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   const inKafka = () =>
@@ -238,7 +238,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
         expect((await broker.records('orders')).map(({ value }) => value)).toEqual(['a', 'b', 'c']);
         await expect(broker.fail('Produce', 'NOT_ENOUGH_REPLICAS')).rejects.toThrow('OTTLA_USE');
       });`;
-    const cwd = folderWith({ 'kafka.yaml': SEED, 'a.test.mjs': file, 'b.test.mjs': file });
+    const cwd = directoryWith({ 'kafka.yaml': SEED, 'a.test.mjs': file, 'b.test.mjs': file });
     const settings = `{ plugins: [ottla({ seed: 'kafka.yaml' })], test: { globals: true, testTimeout: 60000,
       server: { deps: { external: [/dist\\/[a-z-]+\\.js$/] } } } }`;
     const load = `import { createRequire } from 'node:module'; const { ottla } = createRequire(import.meta.url)(${from});`;

@@ -113,20 +113,20 @@ describe.skipIf(isMissing('javac', apacheKafka))('a forced action equals its rea
   let kafka: BackgroundProcess;
   let [ours, theirs] = ['', ''];
   const programs: BackgroundProcess[] = [];
-  const folder = createTempDir();
+  const directory = createTempDir();
 
   beforeAll(async () => {
     broker = await startBroker({ likeKafka: true, config: { ...CONFIG, 'log.initial.task.delay.ms': HOUR_MS } });
     const port = await freePort();
     [ours, theirs] = [broker.bootstrapServers, `localhost:${port}`];
     const properties = Object.entries({ ...CONFIG, ...EAGER_KAFKA }).map(([name, value]) => `${name}=${value}`);
-    kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties]);
+    kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...properties]);
     await sendUntilSuccess(theirs, [60, 0, {}]);
   }, 300_000);
 
   afterAll(async () => {
     await Promise.all([broker?.close(), ...[kafka, ...programs].map((process) => process?.stop('SIGKILL'))]);
-    removeTempDir(folder);
+    removeTempDir(directory);
   }, 60_000);
 
   test('compact: the same records remain, with a tombstone and later without it', async () => {

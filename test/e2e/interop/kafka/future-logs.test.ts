@@ -51,9 +51,9 @@ async function expectFinish(bootstrap: string, path: string): Promise<void> {
 }
 
 test.skipIf(isMissing(apacheKafka))('each broker finishes the move of the other', { timeout: 240_000 }, async () => {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  const [first, second] = [join(folder, 'data'), join(folder, 'second')];
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  const [first, second] = [join(directory, 'data'), join(directory, 'second')];
   const config = {
     'log.dirs': `${first},${second}`,
     'log.segment.bytes': 1_048_576,
@@ -68,7 +68,7 @@ test.skipIf(isMissing(apacheKafka))('each broker finishes the move of the other'
 
   const port = await freePort();
   const properties = Object.entries(config).map(([name, value]) => `${name}=${value}`);
-  const kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties]);
+  const kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...properties]);
   onTestFinished(async () => void (await kafka.stop('SIGKILL')));
   await expectFinish(`localhost:${port}`, second);
   await begin(`localhost:${port}`, first);

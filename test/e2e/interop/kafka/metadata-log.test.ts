@@ -47,8 +47,8 @@ const CHANGES = [
 ];
 
 describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => {
-  const folder = createTempDir();
-  const logDir = join(folder, 'data/__cluster_metadata-0');
+  const directory = createTempDir();
+  const logDir = join(directory, 'data/__cluster_metadata-0');
   const bytesOf = (name: string): Buffer => readFileSync(join(logDir, name));
   const snapshots = () => readdirSync(logDir).filter((name) => name.endsWith('.checkpoint'));
   const dump = (name: string) =>
@@ -59,7 +59,7 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
   beforeAll(async () => {
     const port = await freePort();
     for (const epoch of [1, 2]) {
-      kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...PROPERTIES]);
+      kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...PROPERTIES]);
       await sendUntilSuccess(`localhost:${port}`, [60, 0, {}]);
       for (const line of epoch === 1 ? CHANGES : []) {
         const [tool = '', ...args] = line.split(' ');
@@ -76,7 +76,7 @@ describe.skipIf(isMissing(apacheKafka))('a metadata log of Apache Kafka', () => 
 
   afterAll(async () => {
     await kafka?.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   test('every record decodes as kafka-dump-log prints it, and encodes to the same bytes', async () => {

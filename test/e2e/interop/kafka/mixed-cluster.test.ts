@@ -112,10 +112,10 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
   afterEach(async () => {
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
   });
-  const folderFor = (): string => {
-    const folder = createTempDir();
-    cleanUps.push(() => removeTempDir(folder));
-    return folder;
+  const directoryFor = (): string => {
+    const directory = createTempDir();
+    cleanUps.push(() => removeTempDir(directory));
+    return directory;
   };
   const startKafka = async (...args: Parameters<typeof KafkaNode.start>): Promise<KafkaNode> => {
     const node = await KafkaNode.start(...args);
@@ -124,9 +124,9 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
   };
   /** Runs `ottla serve` with a properties file and returns the path of that file. */
   const startOttla = async (clusterId: string, properties: Record<string, string>): Promise<string> => {
-    const folder = folderFor();
-    const path = join(folder, 'node.properties');
-    const lines = Object.entries({ ...properties, 'log.dirs': join(folder, 'data') });
+    const directory = directoryFor();
+    const path = join(directory, 'node.properties');
+    const lines = Object.entries({ ...properties, 'log.dirs': join(directory, 'data') });
     writeFileSync(path, lines.map(([name, value]) => `${name}=${value}\n`).join(''));
     const args = ['serve', '--config', path, '--cluster-id', clusterId, '--output', 'json'];
     const node = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), ...args]);
@@ -147,7 +147,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const brokerPort = await freePort();
     const kafkaBroker = `localhost:${brokerPort}`;
     const brokerProperties = nodeProperties(10, 'broker', brokerPort, controllers);
-    await startKafka({ directory: folderFor(), clusterId, properties: brokerProperties });
+    await startKafka({ directory: directoryFor(), clusterId, properties: brokerProperties });
     expect((await quorum(bootstrap)).get(10)?.status).toBe('Observer');
     await untilMetadataPropagated(`${bootstrap},${kafkaBroker}`);
     const placed = ['--replica-assignment', '1:10,10:2', '--config', 'min.insync.replicas=2'];
@@ -158,7 +158,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const controllerProperties = nodeProperties(20, 'controller', controllerPort, controllers);
     const format = ['--no-initial-controllers'];
     const controller = await startKafka({
-      directory: folderFor(),
+      directory: directoryFor(),
       clusterId,
       properties: controllerProperties,
       format,
@@ -194,7 +194,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('Apache Kafka and ottla in one c
     const listeners = `PLAINTEXT://localhost:${brokerPort},CONTROLLER://localhost:${controllerPort}`;
     const bootstrap = `localhost:${brokerPort}`;
     const kafka = await startKafka({
-      directory: folderFor(),
+      directory: directoryFor(),
       clusterId,
       properties: {
         ...nodeProperties(1, 'broker', brokerPort, controllers),

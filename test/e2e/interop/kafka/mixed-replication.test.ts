@@ -30,26 +30,26 @@ import { until } from '../../../support/wait.ts';
 const INTERNAL_TOPICS = ['offsets.topic.num.partitions=2', 'transaction.state.log.num.partitions=2'];
 
 describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an Apache Kafka controller', () => {
-  let folder: string;
+  let directory: string;
   let kafka: BackgroundProcess;
   let ours: BackgroundProcess | undefined;
   let bootstrap: string;
   let ownAddress: string;
   const openTransactions: RawProducer[] = [];
-  const properties = () => join(folder, 'ours.properties');
+  const properties = () => join(directory, 'ours.properties');
 
   beforeAll(async () => {
-    folder = createTempDir();
+    directory = createTempDir();
     const port = await freePort();
     const ownPort = await freePort();
     bootstrap = `localhost:${port}`;
     ownAddress = `localhost:${ownPort}`;
-    kafka = new BackgroundProcess(apacheKafka, ['broker', join(folder, 'kafka'), String(port), ...INTERNAL_TOPICS], {
+    kafka = new BackgroundProcess(apacheKafka, ['broker', join(directory, 'kafka'), String(port), ...INTERNAL_TOPICS], {
       env: { HEAP: '-Xmx512m' },
     });
     await until('Kafka is up', () => /Kafka Server started/.test(kafka.stdout + kafka.stderr), 120_000);
     const [, clusterId = ''] =
-      /cluster\.id=(.*)/.exec(readFileSync(join(folder, 'kafka/data/meta.properties'), 'utf8')) ?? [];
+      /cluster\.id=(.*)/.exec(readFileSync(join(directory, 'kafka/data/meta.properties'), 'utf8')) ?? [];
     const lines = [
       'process.roles=broker',
       'node.id=2',
@@ -58,7 +58,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       'controller.listener.names=CONTROLLER',
       'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
       `controller.quorum.bootstrap.servers=localhost:${port + 1}`,
-      `log.dirs=${folder}/ours-a,${folder}/ours-b`,
+      `log.dirs=${directory}/ours-a,${directory}/ours-b`,
     ];
     writeFileSync(properties(), `${lines.join('\n')}\n`);
     const formatted = await ottla('kafka-storage', ['format', '-t', clusterId.trim(), '-c', properties()]);
@@ -68,7 +68,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
   afterAll(async () => {
     await ours?.stop('SIGKILL');
     kafka.child.kill('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   async function startOurs(): Promise<void> {
@@ -91,7 +91,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
 
   function logOf(topic: string, broker: 'kafka' | 'ours'): Buffer {
     const homes = broker === 'kafka' ? ['kafka/data'] : ['ours-a', 'ours-b'];
-    const found = homes.map((home) => join(folder, home)).find((home) => readdirSync(home).includes(`${topic}-0`));
+    const found = homes.map((home) => join(directory, home)).find((home) => readdirSync(home).includes(`${topic}-0`));
     if (found === undefined) return Buffer.alloc(0);
     return readFileSync(join(found, `${topic}-0`, '00000000000000000000.log'));
   }
@@ -211,7 +211,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('an ottla broker with an
       [2, 1],
     ] as const) {
       const plan = { version: 1, partitions: [{ topic: 'moved', partition: 0, replicas: [to] }] };
-      const file = join(folder, 'plan.json');
+      const file = join(directory, 'plan.json');
       writeFileSync(file, JSON.stringify(plan));
       const reassign = (...args: string[]) =>
         ottla('kafka-reassign-partitions', [

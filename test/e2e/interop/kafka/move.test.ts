@@ -139,15 +139,15 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   async function movePartitions(bootstrap: string, kafkaServers: string): Promise<void> {
     const settle = () => untilMetadataPropagated(`${bootstrap},${kafkaServers}`);
     await settle();
-    const folder = createTempDir();
-    cleanUps.push(() => removeTempDir(folder));
+    const directory = createTempDir();
+    cleanUps.push(() => removeTempDir(directory));
     const names = (await tool('kafka-topics', bootstrap, '--list')).trim().split('\n');
     expect(names).toContain('__consumer_offsets');
-    const topicsFile = join(folder, 'topics.json');
+    const topicsFile = join(directory, 'topics.json');
     writeFileSync(topicsFile, JSON.stringify({ version: 1, topics: names.map((topic) => ({ topic })) }));
     const to = ['--topics-to-move-json-file', topicsFile, '--broker-list', KAFKA_IDS.join(), '--generate'];
     const plan = (await tool('kafka-reassign-partitions', bootstrap, ...to)).trim().split('\n').at(-1) ?? '';
-    const planFile = join(folder, 'plan.json');
+    const planFile = join(directory, 'plan.json');
     writeFileSync(planFile, plan);
     const reassign = ['--reassignment-json-file', planFile];
     await tool('kafka-reassign-partitions', bootstrap, ...reassign, '--execute');
@@ -182,12 +182,12 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('from ottla to Apache Kafka', ()
   }
 
   function joinGroup(bootstrap: string): GroupMember {
-    const folder = createTempDir();
-    const propertiesPath = join(folder, 'consumer.properties');
+    const directory = createTempDir();
+    const propertiesPath = join(directory, 'consumer.properties');
     writeFileSync(propertiesPath, 'metadata.max.age.ms=1000\n');
     const member = new GroupMember(bootstrap, GROUP, TOPIC, propertiesPath);
     cleanUps.push(
-      () => removeTempDir(folder),
+      () => removeTempDir(directory),
       () => member.leave(),
     );
     return member;

@@ -1,7 +1,7 @@
 /**
  * Goal: a user gets from ottla exactly what Apache Kafka 4.4 allows. Both have the same ACLs, topics, groups and transactions.
  * An anonymous user, a user without ACLs and users with some permissions send every API in every version to the broker listener
- * and to the controller listener, and the responses are compared field by field. The requests are in the folder `permissions`.
+ * and to the controller listener, and the responses are compared field by field. The requests are in the directory `permissions`.
  * The tests run in order: later ones see what earlier ones have changed.
  */
 

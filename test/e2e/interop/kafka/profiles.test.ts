@@ -24,8 +24,8 @@ import {
 
 const SCRAM = 'SCRAM-SHA-512';
 const IDS = [1, 2, 3];
-const folder = createTempDir();
-const file = (name: string): string => join(folder, name);
+const directory = createTempDir();
+const file = (name: string): string => join(directory, name);
 const nodes: KafkaNode[] = [];
 const addresses: string[] = [];
 
@@ -85,7 +85,7 @@ async function readWithKcat(topic: string, count: number): Promise<string> {
 
 function start(line: string, io: TestIo): Promise<ToolResult> {
   const env = { XDG_CONFIG_HOME: file('config'), XDG_DATA_HOME: file('data') };
-  return ottla(line, { io, env, cwd: folder, calledAs: /^kafka-\S+/.exec(line)?.[0] ?? 'ottla' });
+  return ottla(line, { io, env, cwd: directory, calledAs: /^kafka-\S+/.exec(line)?.[0] ?? 'ottla' });
 }
 
 /** The output of a command that must succeed. */
@@ -149,7 +149,7 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
   { timeout: 180_000 },
   () => {
     beforeAll(async () => {
-      writeCertificates(folder);
+      writeCertificates(directory);
       for (const _ of IDS) addresses.push(`localhost:${await freePort()}`);
       const controller = `localhost:${await freePort()}`;
       const started = await Promise.allSettled(IDS.map((id) => startNode(id, controller)));
@@ -175,7 +175,7 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
 
     afterAll(async () => {
       await Promise.all(nodes.map((node) => node.stop('SIGKILL')));
-      removeTempDir(folder);
+      removeTempDir(directory);
     });
 
     test('a read-only profile does not make a new cluster create a topic, not even one of its own', async () => {

@@ -205,9 +205,9 @@ test.skipIf(isMissing(apacheKafka))(
         sizes.flatMap((size) => samplesOf(schema, 'coordinator.group.generated', size)),
       ),
     ];
-    const folder = createTempDir();
-    writeFileSync(join(folder, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
-    const rewritten = await askKafka('rewrite', join(folder, 'samples')).finally(() => removeTempDir(folder));
+    const directory = createTempDir();
+    writeFileSync(join(directory, 'samples'), samples.map(({ head, hex }) => `${head} ${hex}\n`).join(''));
+    const rewritten = await askKafka('rewrite', join(directory, 'samples')).finally(() => removeTempDir(directory));
     expect(samples.length).toBeGreaterThan(500);
     for (const [i, { name, hex }] of samples.entries()) expect.soft(rewritten[i], name).toBe(`=${hex}`);
   },

@@ -44,7 +44,7 @@ describe.skipIf(IS_KAFKA_LIVE && isMissing(apacheKafka))('responses equal those 
   let kafka: BackgroundProcess | undefined;
   const recording = kafkaRecording(new URL('responses/kafka.json.br', import.meta.url));
   const pair = { ours: '', theirs: process.env['OTTLA_KAFKA'] ?? '', recording };
-  const folder = createTempDir();
+  const directory = createTempDir();
 
   beforeAll(async () => {
     ours = await startBroker({ likeKafka: true, config: CONFIG });
@@ -53,14 +53,14 @@ describe.skipIf(IS_KAFKA_LIVE && isMissing(apacheKafka))('responses equal those 
     const port = await freePort();
     pair.theirs = `localhost:${port}`;
     const properties = Object.entries(CONFIG).map(([name, value]) => `${name}=${value}`);
-    kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties]);
+    kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...properties]);
     await sendUntilSuccess(pair.theirs, [60, 0, {}]);
   }, 300_000);
 
   afterAll(async () => {
     await ours?.close();
     await kafka?.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   }, 60_000);
 
   // These cases need brokers that nobody has used.

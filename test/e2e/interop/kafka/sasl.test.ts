@@ -14,7 +14,7 @@ import { sendUntilSuccess } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka answers as ottla does', () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const addresses = { open: '', login: '', signed: '' };
   let kafka: BackgroundProcess | undefined;
 
@@ -24,11 +24,11 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka answers as ottla does', ()
     addresses.login = `localhost:${await freePort()}`;
     addresses.signed = `localhost:${await freePort()}`;
     const listeners = `PLAINTEXT://${addresses.open},LOGIN://${addresses.login},SIGNED://${addresses.signed},CONTROLLER://localhost:${port + 1}`;
-    const configs = { ...loginConfigs(folder), listeners, 'advertised.listeners': listeners };
+    const configs = { ...loginConfigs(directory), listeners, 'advertised.listeners': listeners };
     const properties = Object.entries(configs).map(([name, value]) => `${name}=${value}`);
     const keySet = configs['listener.name.signed.sasl.oauthbearer.jwks.endpoint.url'];
     const env = { KAFKA_OPTS: `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${keySet}` };
-    kafka = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties], { env });
+    kafka = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...properties], { env });
     const isListening = () =>
       connectTo(addresses.login).then(
         ({ socket }) => socket.destroy().destroyed,
@@ -42,7 +42,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka answers as ottla does', ()
 
   afterAll(async () => {
     await kafka?.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   }, 60_000);
 
   test.concurrent.each(CONVERSATIONS)('$what', async ({ listener, steps, answers }) => {

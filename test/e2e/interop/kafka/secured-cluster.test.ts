@@ -1,6 +1,6 @@
 /**
  * Goal: ottla and Apache Kafka work together in a cluster with TLS, logins and ACLs on all listeners. A broker of Apache Kafka
- * joins ottla; Apache Kafka takes over ottla's folder with its users and ACLs; and a broker of ottla joins that.
+ * joins ottla; Apache Kafka takes over ottla's directory with its users and ACLs; and a broker of ottla joins that.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -29,8 +29,8 @@ import {
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAABAA';
 const SCRAM = 'SCRAM-SHA-512';
-const folder = createTempDir();
-const file = (name: string): string => join(folder, name);
+const directory = createTempDir();
+const file = (name: string): string => join(directory, name);
 /** The address of the controller, and then those of the brokers by their ids. */
 const addresses: string[] = [];
 const running: { stop(signal?: NodeJS.Signals): Promise<unknown> }[] = [];
@@ -134,12 +134,12 @@ async function expectTeamwork(one: number, other: number): Promise<void> {
 
 describe.skipIf(isMissing(apacheKafka, 'java'))('a secured cluster of ottla and Apache Kafka', () => {
   beforeAll(async () => {
-    writeCertificates(folder);
+    writeCertificates(directory);
     for (let i = 0; i <= 3; i++) addresses.push(`localhost:${await freePort()}`);
   });
   afterAll(async () => {
     for (const node of running) await node.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
   test("Apache Kafka's broker joins ottla, and both follow the same users and ACLs", async () => {
@@ -161,7 +161,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('a secured cluster of ottla and 
     await expectTeamwork(1, 2);
   }, 240_000);
 
-  test("Apache Kafka takes over ottla's folder with its users and ACLs", async () => {
+  test("Apache Kafka takes over ottla's directory with its users and ACLs", async () => {
     for (const node of running.splice(0).reverse()) await node.stop();
     await startTheirs(1, ['--standalone', '--ignore-formatted']);
     expect(await read('alice', 1, 'shop-1-2')).toContain('replicated');

@@ -1,4 +1,4 @@
-/** Goal: foreign clients get in with the files of `--user` and `--tls`, and Apache Kafka takes over the folder with them. */
+/** Goal: foreign clients get in with the files of `--user` and `--tls`, and Apache Kafka takes over the directory with them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -20,12 +20,12 @@ import { until } from '../../../support/wait.ts';
 const PASSWORD = 'pä"ss\\ wo:r=d;#€';
 
 test.skipIf(isMissing(apacheKafka, 'java', 'kcat'))(
-  'Apache Kafka takes over a protected folder',
+  'Apache Kafka takes over a protected directory',
   { timeout: 300_000 },
   async () => {
-    const folder = createTempDir();
-    onTestFinished(() => removeTempDir(folder));
-    const dataDir = join(folder, 'data');
+    const directory = createTempDir();
+    onTestFinished(() => removeTempDir(directory));
+    const dataDir = join(directory, 'data');
     const port = await freePort();
     const users = ['--user', `alice:${PASSWORD}`, '--user', 'bob@example.com:b'];
     const ours = await serve(['--port', String(port), ...users, '--tls', '--acls', '--topic', 'orders'], { dataDir });
@@ -42,7 +42,7 @@ test.skipIf(isMissing(apacheKafka, 'java', 'kcat'))(
     const protection = readFileSync(join(dataDir, 'ottla-security.properties'), 'utf8').trim().split('\n').slice(1);
     const listeners = `SASL_SSL://127.0.0.1:${port},CONTROLLER://localhost:${port + 1}`;
     const lines = [...protection, `listeners=${listeners}`, `advertised.listeners=${listeners}`];
-    const theirs = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...lines]);
+    const theirs = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...lines]);
     onTestFinished(async () => void (await theirs.stop('SIGKILL')));
     await until(
       'Apache Kafka has started',

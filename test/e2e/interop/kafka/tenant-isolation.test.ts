@@ -18,7 +18,7 @@ import { createPartitions } from '../../../../src/client/admin/topics/topic-chan
 import type { KafkaClient } from '../../../../src/client/index.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { type StartBrokerOptions, startBroker } from '../../../../src/index.ts';
-import { committed, folderWith, valuesOf } from '../../../services/test-api/seeds/harness.ts';
+import { committed, directoryWith, valuesOf } from '../../../services/test-api/seeds/harness.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -43,13 +43,13 @@ const SEEDS = seedsOf(1, 3, 'OTTLA_GUEST_SEEDS');
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
   const kafka = { bootstrapServers: '' };
   const variables: Record<string, string> = {};
-  let folder: string;
+  let directory: string;
   let server: BackgroundProcess;
   let admin: KafkaClient;
   let party: Party;
 
   beforeAll(async () => {
-    folder = createTempDir();
+    directory = createTempDir();
     const [port, loginPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
     const listeners = `PLAINTEXT://localhost:${port},LOGIN://localhost:${loginPort},CONTROLLER://localhost:${controllerPort}`;
     const properties = Object.entries({
@@ -61,7 +61,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
       'offsets.topic.num.partitions': 1,
       'transaction.state.log.num.partitions': 1,
     }).map((pair) => pair.join('='));
-    server = new BackgroundProcess(apacheKafka, ['broker', folder, String(port), ...properties], {
+    server = new BackgroundProcess(apacheKafka, ['broker', directory, String(port), ...properties], {
       env: { HEAP: '-Xmx384m' },
     });
     await until('Kafka has started', () => /Kafka Server started/.test(server.stdout + server.stderr), 120_000);
@@ -83,7 +83,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
     await party.create(HIDDEN);
     variables['OTTLA_USE'] = `localhost:${loginPort}`;
     // A call waits in vain for a topic that the party has deleted.
-    variables['OTTLA_COMMAND_CONFIG'] = settingsFile(folder, {
+    variables['OTTLA_COMMAND_CONFIG'] = settingsFile(directory, {
       ...saslSettingsOf('bob', 'SASL_PLAINTEXT'),
       'request.timeout.ms': '10000',
     });
@@ -91,11 +91,11 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
   afterAll(async () => {
     admin.close();
     await server.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
 
-  /** Starts a run. Runs with different temporary folders are as if on different machines. */
-  async function guest(options: StartBrokerOptions = {}, machine = folderWith()) {
+  /** Starts a run. Runs with different temporary directories are as if on different machines. */
+  async function guest(options: StartBrokerOptions = {}, machine = directoryWith()) {
     for (const [name, value] of Object.entries({ ...variables, ...tempDirEnv(machine) })) vi.stubEnv(name, value);
     const broker = await startBroker(options).finally(() => vi.unstubAllEnvs());
     onTestFinished(() => broker.close());

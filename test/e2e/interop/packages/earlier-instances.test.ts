@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import {
   freePort,
-  removeTempDir as removeFolder,
-  createTempDir as temporaryFolder,
+  removeTempDir as removeDirectory,
+  createTempDir as temporaryDirectory,
 } from '../../../support/processes.ts';
 import { type Build, buildRelease, liveReleasesSince, releasesUpTo } from '../../releases/builds.ts';
 import { Machine, onMachine } from '../../releases/harness.ts';
@@ -17,12 +17,12 @@ import { type Check, CONFIG, INSTANCE_KINDS, type InstanceKind } from '../../rel
 import { installToday } from '../../releases/today.ts';
 
 const SLOW_MS = 1_200_000;
-const folder = temporaryFolder();
+const directory = temporaryDirectory();
 let today: Build;
 beforeAll(async () => {
-  today = await installToday(folder);
+  today = await installToday(directory);
 }, SLOW_MS);
-afterAll(() => removeFolder(folder));
+afterAll(() => removeDirectory(directory));
 
 interface Row {
   readonly name: string;
@@ -99,7 +99,7 @@ describe.each(liveReleasesSince('0.6.0'))('instances of %s', { timeout: SLOW_MS 
       test(`${kind.title} can still be stopped, started and removed`, async () => {
         const { names, target, statuses, checkOrders, checkOptions } = created.get(kind) ?? expect.unreachable();
         // Relative paths in the stored options must not depend on the working directory.
-        const elsewhere = { cwd: machine.folder };
+        const elsewhere = { cwd: machine.directory };
         const start = () => machine.jsonLines(`ottla start ${names.join(' ')} --json`, elsewhere);
         expect(await machine.run(`ottla logs ${target}`, elsewhere)).not.toBe('');
         if (state === 'running') {

@@ -1,17 +1,17 @@
 /** Goal: today's commands keep the exit codes, JSON and piped output that were recorded from a release, also when they fail. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../../support/processes.ts';
+import { removeTempDir as removeDirectory, createTempDir as temporaryDirectory } from '../../../support/processes.ts';
 import type { Build } from '../../releases/builds.ts';
 import { nameOf, playScenario, scenariosOf } from '../../releases/outputs/recorder.ts';
 import { differences, RECORDED_RELEASES, type Recording, readRecordings } from '../../releases/outputs/recording.ts';
 import { installToday } from '../../releases/today.ts';
 
-const folder = temporaryFolder();
+const directory = temporaryDirectory();
 let today: Build;
 beforeAll(async () => {
-  today = await installToday(folder);
+  today = await installToday(directory);
 }, 1_200_000);
-afterAll(() => removeFolder(folder));
+afterAll(() => removeDirectory(directory));
 
 for (const version of RECORDED_RELEASES) {
   const [scenarios, recordings] = [await scenariosOf(version), readRecordings(version)];

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
-import { removeTempDir as removeFolder, createTempDir as temporaryFolder } from '../../../support/processes.ts';
-import { type Build, buildRelease, RELEASES, releaseFolder } from '../../releases/builds.ts';
+import { removeTempDir as removeDirectory, createTempDir as temporaryDirectory } from '../../../support/processes.ts';
+import { type Build, buildRelease, RELEASES, releaseDirectory } from '../../releases/builds.ts';
 import { checkLibraryTypes, runCommands, runLibraryProgram, surfaceOf } from '../../releases/programs.ts';
 import { Surface } from '../../releases/surface.ts';
 import { installToday } from '../../releases/today.ts';
@@ -21,20 +21,20 @@ const CONTRADICTIONS: Readonly<Record<string, Readonly<Record<string, string>>>>
 };
 
 const SLOW = { timeout: 600_000 };
-const folder = temporaryFolder();
+const directory = temporaryDirectory();
 let today: Build;
 let todaysSurface: Promise<Surface> | undefined;
 beforeAll(async () => {
-  today = await installToday(folder);
+  today = await installToday(directory);
 }, 1_200_000);
-afterAll(() => removeFolder(folder));
+afterAll(() => removeDirectory(directory));
 
 test("the library programs of all releases type-check with today's package", SLOW, async () => {
   expect(await checkLibraryTypes(RELEASES, today)).toBe('');
 });
 
 describe.each(RELEASES)('%s', (version) => {
-  const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(version), 'surface.txt'), 'utf8'));
+  const recorded = (): Surface => Surface.parse(readFileSync(join(releaseDirectory(version), 'surface.txt'), 'utf8'));
 
   test("its surface is part of today's, but for the known contradictions", SLOW, async () => {
     todaysSurface ??= surfaceOf(today);

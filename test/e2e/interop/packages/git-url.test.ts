@@ -93,7 +93,7 @@ test.each(NPMS)('npm install gives a working package, with the %s npm', async (n
 });
 
 test.each(['newest', 'own'])(
-  'npm install -g gives a real folder with all its dependencies, with the %s npm',
+  'npm install -g gives a real directory with all its dependencies, with the %s npm',
   async (npm) => {
     const project = projectOfTest();
     const prefix = join(project, 'global');
@@ -114,7 +114,7 @@ test.each(NPMS)('npx runs the main job, with the %s npm', async (npm) => {
   const env = { ...packageRegistryEnv(), ...(await terminalWith(npm)) };
   const npx = [...FOR_ONE_RUN, '--yes', '--loglevel=error'];
   expect(await succeed([...npx, url, '--version'], { cwd: project, env })).toMatch(/^ottla \d/);
-  // npx keeps the package in npm's cache, in a folder for this URL alone.
+  // npx keeps the package in npm's cache, in a directory for this URL alone.
   const find = [...npx, '--package', url, '--call', 'realpath "$(command -v ottla)"'];
   const launcher = (await succeed(find, { cwd: project, env })).trim();
   const installed = join(launcher, '../..');

@@ -49,9 +49,9 @@ async function sourceFiles(): Promise<string[]> {
   return (await succeed(list, {})).split('\0').filter((path) => path !== '' && existsSync(join(repository, path)));
 }
 
-/** Copies the sources into a folder. Nothing is built or installed there. */
-export async function copySources(folder: string): Promise<void> {
-  for (const path of await sourceFiles()) cpSync(join(repository, path), join(folder, path));
+/** Copies the sources into a directory. Nothing is built or installed there. */
+export async function copySources(directory: string): Promise<void> {
+  for (const path of await sourceFiles()) cpSync(join(repository, path), join(directory, path));
 }
 
 /** What the release of the tests is told about its owner. */
@@ -77,9 +77,9 @@ async function throwawayKey(passphrase: string, publicFile: string): Promise<str
   }
 }
 
-/** The folder that `npm run release` has written, with `key.gpg` beside it. All test files share one run. */
+/** The directory that `npm run release` has written, with `key.gpg` beside it. All test files share one run. */
 export async function release(): Promise<string> {
-  const folder = await cached('ottla-release', await sourceFiles(), async (destination) => {
+  const directory = await cached('ottla-release', await sourceFiles(), async (destination) => {
     const hasJava = ['javac', 'mvn'].every(isInstalled);
     const RELEASE_GPG_PASSPHRASE = 'twö words';
     const RELEASE_GPG_KEY =
@@ -87,7 +87,7 @@ export async function release(): Promise<string> {
     const words = ['npm', 'run', '--prefix', repository, 'release', '--', 'files', ...(hasJava ? [] : ['--no-java'])];
     await succeed(words, { cwd: destination, env: { ...OWNER, RELEASE_GPG_KEY, RELEASE_GPG_PASSPHRASE } });
   });
-  return join(folder, 'files');
+  return join(directory, 'files');
 }
 
 export const VERSION: string = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')).version;
@@ -115,7 +115,7 @@ export async function program(name: keyof typeof PROGRAMS): Promise<string> {
   const [group, path] = PROGRAMS[name];
   const files = ['package.json', 'package-lock.json'];
   const pinned = `test/e2e/interop/packages/programs/${group}`;
-  const folder = await cached(
+  const directory = await cached(
     `ottla-${group}`,
     files.map((file) => `${pinned}/${file}`),
     async (destination) => {
@@ -123,19 +123,19 @@ export async function program(name: keyof typeof PROGRAMS): Promise<string> {
       await succeed(['npm', 'ci', '--ignore-scripts', '--no-bin-links', ...NPM_OPTIONS], { cwd: destination });
     },
   );
-  const executable = join(folder, 'node_modules', path);
+  const executable = join(directory, 'node_modules', path);
   chmodSync(executable, 0o755);
   return executable;
 }
 
 /** The variables of a terminal in which `node`, `npm` and `npx` are the newest ones, until the running test ends. */
 export async function withNewestNpm(): Promise<NodeJS.ProcessEnv> {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  symlinkSync(await program('newestNode'), join(folder, 'node'));
-  symlinkSync(await program('npm12'), join(folder, 'npm'));
-  symlinkSync(await program('npx12'), join(folder, 'npx'));
-  return { PATH: `${folder}${delimiter}${process.env['PATH']}` };
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  symlinkSync(await program('newestNode'), join(directory, 'node'));
+  symlinkSync(await program('npm12'), join(directory, 'npm'));
+  symlinkSync(await program('npx12'), join(directory, 'npx'));
+  return { PATH: `${directory}${delimiter}${process.env['PATH']}` };
 }
 
 /** Runs a command that has to succeed, and returns its warnings. Those about the machine's own settings of npm are left out. */

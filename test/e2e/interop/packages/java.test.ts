@@ -72,10 +72,10 @@ function isRunning(pid: string): boolean {
 }
 
 describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_MS }, () => {
-  const folder = createTempDir();
-  const classes = join(folder, 'classes');
-  const withoutNode = join(folder, 'without-node');
-  const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(folder, 'cache') };
+  const directory = createTempDir();
+  const classes = join(directory, 'classes');
+  const withoutNode = join(directory, 'without-node');
+  const env = { MAVEN_OPTS: FAST_JVM.join(' '), XDG_CACHE_HOME: join(directory, 'cache') };
   let jar = '';
   let nodeJar = '';
 
@@ -152,7 +152,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
       }
     }
   }, WAIT_MS);
-  afterAll(() => removeTempDir(folder));
+  afterAll(() => removeTempDir(directory));
 
   test("passes the guide's first example in a new project, with JUnit 5 and Node from PATH", async () => {
     const project = projectOfTest();
@@ -161,8 +161,8 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(await succeed('mvn', ['-B', 'test'], {}, project)).toContain(ONE_PASSED);
   });
 
-  test('runs nothing from a folder that others can write to', async () => {
-    const shared = join(folder, 'shared');
+  test('runs nothing from a directory that others can write to', async () => {
+    const shared = join(directory, 'shared');
     for (const name of ['ottla-java', 'ottla-java-anna']) {
       mkdirSync(join(shared, name), { recursive: true });
       chmodSync(join(shared, name), 0o777);
@@ -280,7 +280,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   });
 
   test('is unpacked once by JVMs that start together, also after one was killed at this work', async () => {
-    const cache = join(folder, 'new cache', 'ottla-java');
+    const cache = join(directory, 'new cache', 'ottla-java');
     mkdirSync(join(cache, 'unfinished'), { recursive: true, mode: 0o700 });
     writeFileSync(join(cache, 'unfinished/start.cjs'), 'half');
     const runs = await Promise.all([1, 2, 3].map(() => runMain({ XDG_CACHE_HOME: join(cache, '..') })));
@@ -292,10 +292,10 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect((await runMain({ PATH: withoutNode })).stderr).toContain(
       'OttlaException: ottla needs Node 20 or newer, but PATH has none. Install Node, or set OTTLA_NODE to its path. An IDE or a Gradle daemon may have another PATH than your terminal.\n',
     );
-    expect((await runMain({ OTTLA_NODE: folder })).stderr).toContain(
-      `OTTLA_NODE names ${folder}, which cannot be run. Set it to the program of Node 20 or newer, or unset it.\n`,
+    expect((await runMain({ OTTLA_NODE: directory })).stderr).toContain(
+      `OTTLA_NODE names ${directory}, which cannot be run. Set it to the program of Node 20 or newer, or unset it.\n`,
     );
-    const old = join(folder, 'old-node');
+    const old = join(directory, 'old-node');
     writeFileSync(`${old}.cjs`, "Object.defineProperty(process.versions, 'node', { value: '18.19.0' });");
     writeFileSync(old, `#!/bin/sh\nexec '${process.execPath}' -r '${old}.cjs' "$@"\n`, { mode: 0o755 });
     expect((await runMain({ OTTLA_NODE: old })).stderr).toContain(
@@ -321,7 +321,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   test('uses the Kafka of OTTLA_USE with its credentials, and removes only its own topic', async () => {
     const other = await startBroker({ users: { alice: 'secret' }, topics: ['foreign'] });
     onTestFinished(() => other.close());
-    const settings = join(folder, 'client.properties');
+    const settings = join(directory, 'client.properties');
     const lines = Object.entries(other.clientOptions().properties).map(([name, value]) => `${name}=${value}\n`);
     writeFileSync(settings, lines.join(''));
     const variables = { ...env, OTTLA_USE: other.bootstrapServers, OTTLA_COMMAND_CONFIG: settings };
@@ -334,8 +334,8 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(await other.topics()).toEqual(['foreign']);
   });
 
-  test.each([1, 2])('leaves no process and no folder when the JVM of %i brokers is killed', async (brokers) => {
-    const TMPDIR = join(folder, `killed-${brokers}`);
+  test.each([1, 2])('leaves no process and no directory when the JVM of %i brokers is killed', async (brokers) => {
+    const TMPDIR = join(directory, `killed-${brokers}`);
     mkdirSync(TMPDIR);
     const leftovers = (): string[] =>
       readdirSync(TMPDIR, { recursive: true, encoding: 'utf8' }).filter((path) => !/^ottla-running-\d+$/.test(path));

@@ -3,7 +3,7 @@
 //
 //   --command JSON         the words that run ottla, such as ["yarn","ottla"] (default: this runtime with the package's bin/ottla)
 //   --tool-command JSON    the words for the short-lived tools, if --command is too slow for twenty calls
-//   --package PATH         the package's folder, if the project cannot import 'ottla' (a global installation)
+//   --package PATH         the package's directory, if the project cannot import 'ottla' (a global installation)
 //   --skip STEP            leaves a step out; repeatable
 //   --refused STEP=REGEXP  the step must fail with a matching message; repeatable
 //
@@ -45,7 +45,7 @@ function defaultCommand() {
 const command = options.command === undefined ? defaultCommand() : JSON.parse(options.command);
 /** @type {string[]} */
 const toolCommand = options['tool-command'] === undefined ? command : JSON.parse(options['tool-command']);
-const folder = mkdtempSync(join(tmpdir(), 'ottla-job-'));
+const directory = mkdtempSync(join(tmpdir(), 'ottla-job-'));
 let stderrOfStep = '';
 
 /**
@@ -120,11 +120,11 @@ async function consume(args) {
 
 /**
  * Returns the codecs of the batches in a partition's first segment.
- * @param {string} partitionFolder
+ * @param {string} partitionDirectory
  * @returns {string[]}
  */
-function storedCodecs(partitionFolder) {
-  const segment = readFileSync(join(partitionFolder, '00000000000000000000.log'));
+function storedCodecs(partitionDirectory) {
+  const segment = readFileSync(join(partitionDirectory, '00000000000000000000.log'));
   const codecs = new Set();
   for (let at = 0; at < segment.length; at += 12 + segment.readInt32BE(at + 8))
     codecs.add(CODECS[segment[at + 22] & 7]);
@@ -135,7 +135,7 @@ function storedCodecs(partitionFolder) {
 const linesOf = (name) => Array.from({ length: 20 }, (_, i) => `${name} ${i} ${'apples '.repeat(30)}.`);
 
 async function broker() {
-  const dataDir = join(folder, 'broker');
+  const dataDir = join(directory, 'broker');
   const all = CODECS.flatMap(linesOf);
   await withBroker(dataDir, async (at, url) => {
     assert.deepEqual(await ottla(['kafka-topics', ...at, '--create', '--topic', 'orders']), ['Created topic orders.']);
@@ -156,10 +156,10 @@ async function broker() {
 }
 
 async function cluster() {
-  const inFolder = ['--data-dir', join(folder, 'cluster'), '--output', 'json'];
+  const inDirectory = ['--data-dir', join(directory, 'cluster'), '--output', 'json'];
   /** @param {string[]} args */
   const control = async (args, words = toolCommand) =>
-    JSON.parse((await ottla(['cluster', ...args, ...inFolder], [], words)).at(-1) ?? '');
+    JSON.parse((await ottla(['cluster', ...args, ...inDirectory], [], words)).at(-1) ?? '');
   /** @returns {Promise<string[]>} */
   const states = async () =>
     (await control(['status'])).nodes.map((/** @type {{ state: string }} */ node) => node.state);
@@ -232,5 +232,5 @@ try {
     console.log(JSON.stringify({ step, outcome: refusal === undefined ? 'done' : 'refused', stderr: stderrOfStep }));
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 }

@@ -12,30 +12,30 @@ const LIMIT_MS = 600_000;
 const SCENARIOS = join(repository, 'test/services/test-api/scenarios.json');
 
 describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS }, () => {
-  let folder: string;
+  let directory: string;
   let inEnvironment: RunInEnvironment;
 
   beforeAll(async () => {
-    folder = createTempDir();
-    inEnvironment = await installByName(folder, await release());
+    directory = createTempDir();
+    inEnvironment = await installByName(directory, await release());
     // In the repository, Python would find the sources beside the tests.
-    cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
-    cpSync(SCENARIOS, join(folder, 'tests/scenarios.json'));
+    cpSync(join(repository, 'bindings/python/tests'), join(directory, 'tests'), { recursive: true });
+    cpSync(SCENARIOS, join(directory, 'tests/scenarios.json'));
   }, LIMIT_MS);
 
-  afterAll(() => removeTempDir(folder));
+  afterAll(() => removeTempDir(directory));
 
   /** Returns the number of tests, all of which must pass. */
   async function pytest(where: string, args: readonly string[]): Promise<number> {
-    const all = ['-m', 'pytest', '-q', `--basetemp=${join(folder, 'temporary')}`, ...args];
-    const { stdout, stderr, code } = await inEnvironment('python', all, join(folder, where));
+    const all = ['-m', 'pytest', '-q', `--basetemp=${join(directory, 'temporary')}`, ...args];
+    const { stdout, stderr, code } = await inEnvironment('python', all, join(directory, where));
     const [, passed] = /^(\d+) passed in /m.exec(stdout) ?? [];
     if (code !== 0 || passed === undefined) throw new Error(`pytest has ended with ${code}:\n${stdout}${stderr}`);
     return Number(passed);
   }
 
   test('the examples pass with two workers', async () => {
-    writeExample('pytest', join(folder, 'examples'));
+    writeExample('pytest', join(directory, 'examples'));
     expect(await pytest('examples', ['-n', '2'])).toBe(8);
   });
 
@@ -54,14 +54,14 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
   });
 
   test('an application that reads its variables at import finds the broker, also in a worker', async () => {
-    writeExample('pytest-early-start', join(folder, 'early'));
+    writeExample('pytest-early-start', join(directory, 'early'));
     expect(await pytest('early', ['shop'])).toBe(1);
     expect(await pytest('early/shop', ['-n', '1'])).toBe(1);
   });
 
   test('the script runs without pytest', async () => {
-    writeExample('python-script', join(folder, 'script'));
-    const finished = await inEnvironment('python', ['-W', 'error', 'script.py'], join(folder, 'script'));
+    writeExample('python-script', join(directory, 'script'));
+    const finished = await inEnvironment('python', ['-W', 'error', 'script.py'], join(directory, 'script'));
     expect(finished).toEqual({ code: 0, stdout: "[b'tea', b'\\xff']\n", stderr: '' });
   });
 });

@@ -80,31 +80,31 @@ test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign is rejected, and no
   expect(message).not.toContain('hunter');
 });
 
-describe('the folder', () => {
+describe('the directory', () => {
   /** Writes a release with one file, and returns the error's message or nothing. */
-  async function write(folder: string, version: string): Promise<string> {
+  async function write(directory: string, version: string): Promise<string> {
     const script = `import { writeRelease } from '${pathToFileURL(join(repository, 'scripts/release/directory.mjs'))}';
       try { writeRelease(process.argv[1], new Map([['ottla-${version}-py3-none-any.whl', Buffer.from('wheel')]])); }
       catch (error) { console.log(error.message); }`;
-    return succeed([process.execPath, '--input-type=module', '-e', script, folder], {});
+    return succeed([process.execPath, '--input-type=module', '-e', script, directory], {});
   }
 
   test('loses the files of an earlier release', async () => {
-    const folder = join(projectOfTest(), 'new/folder');
-    expect([await write(folder, '1.0.0'), await write(folder, '2.0.0')]).toEqual(['', '']);
-    expect(readdirSync(folder).sort()).toEqual(['SHA256SUMS', 'ottla-2.0.0-py3-none-any.whl']);
+    const directory = join(projectOfTest(), 'new/directory');
+    expect([await write(directory, '1.0.0'), await write(directory, '2.0.0')]).toEqual(['', '']);
+    expect(readdirSync(directory).sort()).toEqual(['SHA256SUMS', 'ottla-2.0.0-py3-none-any.whl']);
   });
 
   test.each(['notes.txt', 'ottla-1.0.0.tgz', 'ottla-1.0.0-py3-none-any.whl', 'SHA256SUMS', 'old/file'])(
     'stays as it is when somebody else has written %s',
     async (path) => {
-      const folder = join(projectOfTest(), 'out');
-      await write(folder, '1.0.0');
-      mkdirSync(join(folder, path, '..'), { recursive: true });
-      writeFileSync(join(folder, path), 'mine');
-      const before = readdirSync(folder, { recursive: true });
-      expect(await write(folder, '2.0.0')).toContain('which no release has made');
-      expect([readdirSync(folder, { recursive: true }), readFileSync(join(folder, path), 'utf8')]).toEqual([
+      const directory = join(projectOfTest(), 'out');
+      await write(directory, '1.0.0');
+      mkdirSync(join(directory, path, '..'), { recursive: true });
+      writeFileSync(join(directory, path), 'mine');
+      const before = readdirSync(directory, { recursive: true });
+      expect(await write(directory, '2.0.0')).toContain('which no release has made');
+      expect([readdirSync(directory, { recursive: true }), readFileSync(join(directory, path), 'utf8')]).toEqual([
         before,
         'mine',
       ]);

@@ -69,13 +69,13 @@ describe.skipIf(isMissing('mvn', 'gpg', 'unzip', PYTHON))('a release', () => {
   const filesOf = (name: string): Files => contents.get(name) ?? new Map();
   const textOf = (name: string, path: string): string => String(filesOf(name).get(path));
 
-  async function unpack(archive: string, folder = mkdtempSync(join(scratch, 'open-'))): Promise<Files> {
-    await succeed(archive.endsWith('.tgz') ? ['tar', '-xzf', archive] : ['unzip', '-q', archive], { cwd: folder });
+  async function unpack(archive: string, directory = mkdtempSync(join(scratch, 'open-'))): Promise<Files> {
+    await succeed(archive.endsWith('.tgz') ? ['tar', '-xzf', archive] : ['unzip', '-q', archive], { cwd: directory });
     const files = new Map<string, Buffer>();
-    for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-      if (statSync(join(folder, path)).isFile()) files.set(path, readFileSync(join(folder, path)));
+    for (const path of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+      if (statSync(join(directory, path)).isFile()) files.set(path, readFileSync(join(directory, path)));
       if (path.endsWith('.zip'))
-        for (const [inner, content] of await unpack(join(folder, path))) files.set(`${path}/${inner}`, content);
+        for (const [inner, content] of await unpack(join(directory, path))) files.set(`${path}/${inner}`, content);
     }
     return files;
   }

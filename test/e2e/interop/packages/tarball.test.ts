@@ -34,12 +34,12 @@ beforeAll(async () => {
   registry = (await succeed(['npm', 'config', 'get', 'registry'], {})).trim();
 });
 
-function pathsBelow(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path));
+function pathsBelow(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((path) => join(directory, path));
 }
 
-function sizeOf(folder: string): number {
-  return pathsBelow(folder).reduce((sum, path) => sum + (lstatSync(path).isFile() ? lstatSync(path).size : 0), 0);
+function sizeOf(directory: string): number {
+  return pathsBelow(directory).reduce((sum, path) => sum + (lstatSync(path).isFile() ? lstatSync(path).size : 0), 0);
 }
 
 const commandIn = (project: string): string[] => [join(project, 'node_modules/.bin/ottla')];

@@ -29,7 +29,7 @@ beforeAll(async () => {
   const installed = await run('npm', install, { cwd: project, env: packageRegistryEnv(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
   cpSync(join(repository, 'node_modules/kafkajs'), join(project, 'node_modules/kafkajs'), { recursive: true });
-  // The folder `newest` has the newest vitest, and ottla must find that one.
+  // The directory `newest` has the newest vitest, and ottla must find that one.
   cpSync(join(project, 'node_modules/ottla'), join(project, 'newest/node_modules/ottla'), { recursive: true });
   write(
     'tsconfig.json',
@@ -138,7 +138,7 @@ const turns = { topics: ['of-turns'], per: 'run', restore: true };
 const shared = { topics: ['of-shared'], per: 'run' };`;
 
 /** Writes the test files of the projects, ten tests in all. A file in `turns` fails if another one runs beside it. */
-function writeProjects(folder: string, imports: string): void {
+function writeProjects(directory: string, imports: string): void {
   const tests = (name: string, isRestored: boolean) => `${imports}
     test.each([0, 1])('test %i', async (index) => {
       expect([process.env.KAFKA_BOOTSTRAP_SERVERS, await broker.topics()]).toEqual([broker.bootstrapServers, ['of-${name}']]);
@@ -148,11 +148,11 @@ function writeProjects(folder: string, imports: string): void {
       await broker.produce('of-${name}', ['written']);
     });`;
   const alone = `
-    beforeAll(() => fs.mkdirSync('${join(project, folder, 'busy')}'));
-    afterAll(() => fs.rmdirSync('${join(project, folder, 'busy')}'));`;
-  write(`${folder}/root/a.test.js`, tests('root', true));
-  for (const name of ['secured', 'shared']) write(`${folder}/${name}/a.test.js`, tests(name, false));
-  for (const file of ['a', 'b']) write(`${folder}/turns/${file}.test.js`, tests('turns', true) + alone);
+    beforeAll(() => fs.mkdirSync('${join(project, directory, 'busy')}'));
+    afterAll(() => fs.rmdirSync('${join(project, directory, 'busy')}'));`;
+  write(`${directory}/root/a.test.js`, tests('root', true));
+  for (const name of ['secured', 'shared']) write(`${directory}/${name}/a.test.js`, tests(name, false));
+  for (const file of ['a', 'b']) write(`${directory}/turns/${file}.test.js`, tests('turns', true) + alone);
 }
 
 if (IS_FULL_RUN) {
@@ -260,19 +260,19 @@ if (IS_FULL_RUN) {
     ['3', '.'],
     ['5', 'newest'],
   ])('each project of vitest %s gets its own options, also in the next run of watch mode', async (version, base) => {
-    const folder = `${base}/projects`;
+    const directory = `${base}/projects`;
     const imports = "import { afterAll, beforeAll, expect, test } from 'vitest';\nimport fs from 'node:fs';";
-    writeProjects(folder, `${imports}\nimport { broker } from 'ottla/vitest';`);
+    writeProjects(directory, `${imports}\nimport { broker } from 'ottla/vitest';`);
     const head = `import { ottla } from 'ottla/vitest';${OPTIONS}
     const of = (name) => ({ name, include: [name + '/*.test.js'], testTimeout: 60000, hookTimeout: 60000 });`;
     // vitest 5 also has projects inside a project's file.
     const shared = version === '3' ? "of('shared')" : "{ projects: [{ test: of('shared') }] }";
     write(
-      `${folder}/vitest.shared.config.mjs`,
+      `${directory}/vitest.shared.config.mjs`,
       `${head}\nexport default { plugins: [ottla(shared)], test: ${shared} };`,
     );
     write(
-      `${folder}/vitest.config.mjs`,
+      `${directory}/vitest.config.mjs`,
       `${head}
     export default { plugins: [ottla(root)], test: { maxWorkers: 2, minWorkers: 1, projects: [
       { extends: true, test: of('root') },
@@ -282,7 +282,7 @@ if (IS_FULL_RUN) {
     ] } };`,
     );
     write(
-      `${folder}/watch.mjs`,
+      `${directory}/watch.mjs`,
       `import { startVitest } from 'vitest/node';
     const vitest = await startVitest('test', [], { watch: true });
     await vitest.rerunTestSpecifications(await vitest.globTestSpecifications());
@@ -290,7 +290,7 @@ if (IS_FULL_RUN) {
     );
     const node = version === '3' ? process.execPath : await program('newestNode');
     const { stdout, stderr, code } = await run(node, ['watch.mjs'], {
-      cwd: join(project, folder),
+      cwd: join(project, directory),
       env: { NO_COLOR: '1' },
       timeoutMs: 400_000,
     });

@@ -45,7 +45,7 @@ function hasStoppedCleanly(dataDir: string): boolean {
   return names.includes('.kafka_cleanshutdown') && !names.includes('.lock');
 }
 
-/** The files and folders of ottla in the temporary folder. */
+/** The files and directories of ottla in the temporary directory. */
 const leftovers = () => readdirSync(wine.temporary).filter((name) => name.startsWith('ottla-'));
 
 describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
@@ -119,14 +119,14 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
   });
 
   describe('a cluster', () => {
-    const inFolder = ['--data-dir', 'cluster'];
-    const start = () => ottla(['cluster', 'start', '--detach', '--brokers', '1', '--port', '0', ...inFolder]);
+    const inDirectory = ['--data-dir', 'cluster'];
+    const start = () => ottla(['cluster', 'start', '--detach', '--brokers', '1', '--port', '0', ...inDirectory]);
     const pathOf = (name: string) => join(wine.project, 'cluster', 'node-1', name);
 
     test('says that it cannot pause, is not stopped through a copy of its notes, and stops cleanly', async () => {
       await start();
       for (const verb of ['pause', 'resume']) {
-        const refused = await wine.ottla(['cluster', verb, '1', ...inFolder]).ended;
+        const refused = await wine.ottla(['cluster', verb, '1', ...inDirectory]).ended;
         expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(NO_PAUSE) });
       }
       expect(readFileSync(pathOf('node.log'), 'utf8')).not.toMatch(/paused|resumed/);
@@ -135,7 +135,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       }
       const copy = await wine.ottla(['cluster', 'kill', '1', '--data-dir', 'copy']).ended;
       expect(copy.stderr).toBe('ottla cluster: node 1 is not running\n');
-      await ottla(['cluster', 'stop', ...inFolder]);
+      await ottla(['cluster', 'stop', ...inDirectory]);
       expect([hasStoppedCleanly('cluster/node-1/data'), leftovers()]).toEqual([true, []]);
     });
 
@@ -147,7 +147,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       await until('the node has written its note', () => existsSync(noteFile) && readFileSync(noteFile).length > 0);
       const note = readJson(noteFile);
       change(pathOf('process.json'), { startedAt: '', config: undefined });
-      await ottla(['cluster', 'stop', ...inFolder]);
+      await ottla(['cluster', 'stop', ...inDirectory]);
       expect(readFileSync(pathOf('node.log'), 'utf8')).toMatch(/---- stopped ----\n$/);
 
       const bystander = script(
@@ -160,7 +160,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       for (const startedAt of ['', noted['startedAt']]) {
         writeFileSync(pathOf('process.json'), JSON.stringify({ ...noted, pid, startedAt }));
         writeFileSync(noteFile, JSON.stringify({ ...note, pid, startedAt }));
-        await ottla(['cluster', 'stop', ...inFolder]);
+        await ottla(['cluster', 'stop', ...inDirectory]);
         expect((await wine.ottla(['kafka-server-stop']).ended).stdout).toBe('No kafka server to stop\n');
       }
       expect([existsSync(pathOf('process.json')), readdirSync(notes)]).toEqual([false, []]);
@@ -232,7 +232,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     const cwd = dirname(
       write('shop/compose.yaml', JSON.stringify({ services: { kafka, ...Object.fromEntries(others) } })),
     );
-    // Wine sets USERPROFILE itself, so the home folder's file is put there.
+    // Wine sets USERPROFILE itself, so the home directory's file is put there.
     copyFileSync(join(cwd, 'home.sh'), join(wine.temporary, '..', 'home.sh'));
     const compose = (...args: string[]) => ottla(['compose', '--data-dir', 'projects', ...args], { cwd });
     await compose('up', '-d');

@@ -9,19 +9,19 @@ const PASSING = "test('passes', () => expect(1).toBe(1));";
 
 /** Runs steps with CI's own functions, in a project whose only test file has a passing test and the given code. */
 async function runCi(code: string, steps: string): Promise<{ code: number | null; lines: string[] }> {
-  const folder = createTempDir();
+  const directory = createTempDir();
   try {
-    symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
-    writeFileSync(join(folder, 'sample.test.js'), `${PASSING}\n${code}`);
+    symlinkSync(join(repository, 'node_modules'), join(directory, 'node_modules'));
+    writeFileSync(join(directory, 'sample.test.js'), `${PASSING}\n${code}`);
     const script = `set -uo pipefail; source "$0"; ${steps}; finish sample.test.js`;
     const result = await run('bash', ['-c', script, join(repository, '.ci/steps.sh')], {
-      cwd: folder,
+      cwd: directory,
       env: { CI: '1' },
       timeoutMs: 110_000,
     });
     return { code: result.code, lines: result.stdout.trim().split('\n') };
   } finally {
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 }
 

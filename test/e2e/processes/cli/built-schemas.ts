@@ -12,13 +12,13 @@ const builtSchemas = (): string[] => allSchemas.filter((schema) => schema.isBuil
 for (const name of toolNames()) await loadTool(name);
 const afterLoading = builtSchemas();
 
-const folder = createTempDir();
-const broker = await api.startBroker({ dataDir: join(folder, 'data') });
+const directory = createTempDir();
+const broker = await api.startBroker({ dataDir: join(directory, 'data') });
 const connection = await connectTo(broker.bootstrapServers);
 await connection.send(metadataRequest, metadataResponse, 9, { topics: [] });
 connection.close();
 const afterMetadata = builtSchemas();
 await broker.close();
-removeTempDir(folder);
+removeTempDir(directory);
 
 console.log(JSON.stringify({ all: allSchemas.length, afterLoading, afterMetadata }));

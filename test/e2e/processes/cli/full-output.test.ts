@@ -5,15 +5,15 @@ import { type Broker, startBroker } from '../../../../src/index.ts';
 import { createTempDir, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
 
 let broker: Broker;
-let folder: string;
+let directory: string;
 const RECORDS = Array.from({ length: 50 }, (_, i) => `record ${i}`.padEnd(100));
 beforeAll(async () => {
   broker = await startBroker({ topics: [{ name: 't', records: RECORDS }] });
-  folder = createTempDir();
+  directory = createTempDir();
 });
 afterAll(async () => {
   await broker.close();
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 function shell(before: string, command: string, target: string) {
@@ -25,7 +25,7 @@ function shell(before: string, command: string, target: string) {
 
 describe.skipIf(process.platform !== 'linux')('output that is lost', () => {
   test('a file that takes only a part of the last write fails the command', async () => {
-    const { code, stderr } = await shell("trap '' XFSZ; ulimit -f 1;", 'consume t --exit', join(folder, 'backup'));
+    const { code, stderr } = await shell("trap '' XFSZ; ulimit -f 1;", 'consume t --exit', join(directory, 'backup'));
     expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('the output is incomplete') });
   });
 

@@ -60,7 +60,7 @@ const ESC = '\x1b';
 /** ottla's own colours, and the codes with which it clears a line of progress. */
 const OWN_CODES = new RegExp(`\r?${ESC}\\[(?:(?:[12]|22|3\\d)m|\\d?[GK])`, 'g');
 
-const folder = createTempDir();
+const directory = createTempDir();
 let broker: ServedBroker;
 let connection: KafkaConnection;
 let asBob: string[];
@@ -117,9 +117,9 @@ beforeAll(async () => {
     'share.coordinator.state.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
   };
-  writeFileSync(join(folder, 'server.properties'), propertiesText(settings));
-  writeFileSync(join(folder, 'bob.properties'), propertiesText(saslPlainSettings('bob')));
-  asBob = ['--bootstrap-server', `localhost:${port}`, '--command-config', join(folder, 'bob.properties')];
+  writeFileSync(join(directory, 'server.properties'), propertiesText(settings));
+  writeFileSync(join(directory, 'bob.properties'), propertiesText(saslPlainSettings('bob')));
+  asBob = ['--bootstrap-server', `localhost:${port}`, '--command-config', join(directory, 'bob.properties')];
   const options = [
     '--ephemeral',
     '--verbose',
@@ -128,7 +128,7 @@ beforeAll(async () => {
     '--topic',
     't',
     '--config',
-    join(folder, 'server.properties'),
+    join(directory, 'server.properties'),
   ];
   const node = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), 'serve', ...options]);
   const ready = JSON.parse((await node.untilPrinted(/\{.*"ready".*\}/))[0]) as ServeReady;
@@ -192,7 +192,7 @@ beforeAll(async () => {
 afterAll(async () => {
   connection?.close();
   await broker?.stop();
-  removeTempDir(folder);
+  removeTempDir(directory);
   vi.unstubAllEnvs();
 });
 
@@ -328,11 +328,11 @@ test('an exported plan has no formula, and resets the same group', async () => {
     isTTY: false,
   });
   expect(csv).toContain(`"'${IDLE.replace('"', '""')}",t,0,1`);
-  writeFileSync(join(folder, 'plan.csv'), csv);
+  writeFileSync(join(directory, 'plan.csv'), csv);
   const plan = await shown('kafka-consumer-groups', [
     ...reset,
     '--from-file',
-    join(folder, 'plan.csv'),
+    join(directory, 'plan.csv'),
     '--output',
     'json',
   ]);

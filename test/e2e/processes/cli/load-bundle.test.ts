@@ -34,16 +34,16 @@ beforeAll(() => {
   loaderText = buildSync({ entryPoints, bundle: true, platform: 'node', write: false }).outputFiles[0]?.text ?? '';
 });
 
-let folder: string;
+let directory: string;
 let env: Record<string, string | undefined>;
 beforeEach(() => {
-  folder = createTempDir();
-  env = { HOME: folder, LOCALAPPDATA: folder, XDG_CACHE_HOME: undefined, NODE_DISABLE_COMPILE_CACHE: undefined };
-  writeFileSync(join(folder, 'loader.cjs'), loaderText);
+  directory = createTempDir();
+  env = { HOME: directory, LOCALAPPDATA: directory, XDG_CACHE_HOME: undefined, NODE_DISABLE_COMPILE_CACHE: undefined };
+  writeFileSync(join(directory, 'loader.cjs'), loaderText);
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
-const bundle = () => join(folder, 'bundle.js');
+const bundle = () => join(directory, 'bundle.js');
 
 /** Writes a bundle that exports the given JavaScript expression. */
 function writeBundle(exported: string): void {
@@ -53,14 +53,14 @@ function writeBundle(exported: string): void {
 /** A program that prints the result of the bundle's function; a number among its arguments is the exit code. */
 function commandLine(args: readonly string[]): string[] {
   const program = `
-    const { loadBundle } = require(${JSON.stringify(join(folder, 'loader.cjs'))});
+    const { loadBundle } = require(${JSON.stringify(join(directory, 'loader.cjs'))});
     if (process.argv.includes('--read-only')) {
       for (const name of ['openSync', 'writeFileSync', 'unlinkSync', 'rmSync']) {
         const real = fs[name];
         fs[name] = (path, flags) => { if (flags === 'r') return real(path, flags); throw new Error('EROFS'); };
       }
     }
-    if (process.argv.includes('--other-node')) process.execPath = ${JSON.stringify(join(folder, 'loader.cjs'))};
+    if (process.argv.includes('--other-node')) process.execPath = ${JSON.stringify(join(directory, 'loader.cjs'))};
     const path = ${JSON.stringify(bundle())};
     const digest = process.argv.includes('--same-digest') ? 'same' : fs.readFileSync(path, 'utf8');
     const { exports, codeCache } = loadBundle(path, digest, 'small', require);
@@ -153,7 +153,7 @@ describe('cached compiled code', () => {
       [],
       ['create a', 'create b', 'list', 'create c --partitions=2', 'create d --partitions=3'],
     ]) {
-      const broker = await serve([], { env, dataDir: join(folder, 'data') });
+      const broker = await serve([], { env, dataDir: join(directory, 'data') });
       for (const line of lines) {
         const args = [join(repository, 'bin/ottla'), 'topics', ...line.split(' '), '-b', broker.bootstrap];
         expect((await run(process.execPath, args, { env })).code).toBe(0);
@@ -238,7 +238,7 @@ describe('cached compiled code', () => {
     expect(caches().filter((name) => name.startsWith('ottla-serve-'))).toEqual([expect.stringMatching(/\.cache$/)]);
   });
 
-  test.runIf(process.getuid !== undefined).each(['folder', 'file'])(
+  test.runIf(process.getuid !== undefined).each(['directory', 'file'])(
     'is not run when others can write to its %s',
     async (open) => {
       writeBundle("'wrong'");
@@ -247,14 +247,14 @@ describe('cached compiled code', () => {
       writeBundle("'right'");
       expect((await runBundle('--same-digest')).stdout).toBe('wrong\n');
       const planted = readFileSync(onlyCache());
-      chmodSync(open === 'folder' ? cacheDirectory(env) : onlyCache(), 0o777);
+      chmodSync(open === 'directory' ? cacheDirectory(env) : onlyCache(), 0o777);
       expect((await runBundle('--same-digest')).stdout).toBe('right\n');
-      expect(readFileSync(onlyCache()).equals(planted)).toBe(open === 'folder');
+      expect(readFileSync(onlyCache()).equals(planted)).toBe(open === 'directory');
     },
   );
 
-  test("is not kept by Node's own cache, whose folder all users share", async () => {
-    const hook = join(folder, 'hook.cjs');
+  test("is not kept by Node's own cache, whose directory all users share", async () => {
+    const hook = join(directory, 'hook.cjs');
     writeFileSync(hook, "require('node:module').enableCompileCache = () => console.error('the shared cache is on');");
     const pretend = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'24.0.0'})";
     const args = ['--require', hook, '--import', pretend, join(repository, 'bin/kafka-topics'), '--version'];
@@ -279,11 +279,11 @@ describe('cached compiled code', () => {
     expect(removed()).toEqual([`${own[0]}.4711`, own[1], own[2]]);
   });
 
-  test('does not create a home folder that is missing', async () => {
+  test('does not create a home directory that is missing', async () => {
     writeBundle('6 * 7');
-    env = { ...env, HOME: join(folder, 'gone'), LOCALAPPDATA: undefined };
+    env = { ...env, HOME: join(directory, 'gone'), LOCALAPPDATA: undefined };
     expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
-    expect(existsSync(join(folder, 'gone'))).toBe(false);
+    expect(existsSync(join(directory, 'gone'))).toBe(false);
   });
 
   test('is not needed on a disk that refuses every change', async () => {

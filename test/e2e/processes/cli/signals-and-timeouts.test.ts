@@ -39,7 +39,7 @@ const LIMIT_SLACK_MS = 20_000;
 const PROCESSES_AT_A_TIME = 8;
 const LONG_MS = 280_000;
 
-const folder = createTempDir();
+const directory = createTempDir();
 const brokers: ServedBroker[] = [];
 const tools: BackgroundProcess[] = [];
 
@@ -62,11 +62,11 @@ afterEach(() => {
 afterAll(async () => {
   // A frozen process reacts to SIGKILL only.
   await Promise.all(brokers.map((broker) => broker.stop('SIGKILL')));
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 function file(name: string, text: string): string {
-  const path = join(folder, name);
+  const path = join(directory, name);
   writeFileSync(path, text);
   return path;
 }

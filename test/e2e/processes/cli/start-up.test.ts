@@ -10,11 +10,11 @@ import { createTempDir, ottla, removeTempDir, repository, run, serve } from '../
 
 const BUNDLES = ['admin-bundle.js', 'commands-bundle.js', 'library-bundle.js', 'records-bundle.js'];
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 describe('schemas', () => {
   let built: Promise<{ all: number; afterLoading: string[]; afterMetadata: string[] }> | undefined;
@@ -39,11 +39,11 @@ describe('schemas', () => {
 });
 
 test('a plain broker loads neither TLS, HTTP nor worker threads', async () => {
-  const [hook, report] = [join(folder, 'hook.cjs'), join(folder, 'modules.txt')];
+  const [hook, report] = [join(directory, 'hook.cjs'), join(directory, 'modules.txt')];
   const write = `require('node:fs').writeFileSync(${JSON.stringify(report)}, process.moduleLoadList.join('\\n'))`;
   writeFileSync(hook, `process.on('exit', () => ${write});`);
   const env = { NODE_OPTIONS: `--require=${hook}`, KAFKA_OPTS: undefined };
-  await (await serve([], { env, dataDir: join(folder, 'data') })).stop();
+  await (await serve([], { env, dataDir: join(directory, 'data') })).stop();
   expect(readFileSync(report, 'utf8')).toMatch(/^NativeModule net$/m);
   expect(readFileSync(report, 'utf8')).not.toMatch(/^NativeModule (?:tls|http|worker_threads)$/m);
 });
@@ -114,18 +114,18 @@ describe('a process has one KafkaError', () => {
 
 test('the library keeps its compiled code, and runs a broker from it', async () => {
   const script = `require(${JSON.stringify(repository)}).startBroker().then((broker) => broker.close())`;
-  const env = { XDG_CACHE_HOME: folder, LOCALAPPDATA: folder, NODE_DISABLE_COMPILE_CACHE: undefined };
+  const env = { XDG_CACHE_HOME: directory, LOCALAPPDATA: directory, NODE_DISABLE_COMPILE_CACHE: undefined };
   for (let i = 0; i < 2; i++) {
     expect(await run(process.execPath, ['-e', script], { env })).toMatchObject({ code: 0, stderr: '' });
-    expect(readdirSync(folder, { recursive: true })).toContainEqual(expect.stringMatching(/library-.*\.cache$/));
+    expect(readdirSync(directory, { recursive: true })).toContainEqual(expect.stringMatching(/library-.*\.cache$/));
   }
 });
 
 describe('packages', () => {
   /** Lets a process write a list of its loaded packages when it ends; `loaded` reads the list. */
   function watchPackages(): { env: NodeJS.ProcessEnv; loaded: () => string[] } {
-    const hook = join(folder, 'hook.cjs');
-    const report = join(folder, 'loaded.json');
+    const hook = join(directory, 'hook.cjs');
+    const report = join(directory, 'loaded.json');
     const text = `process.on('exit', () => {
       const files = Object.keys(require.cache);
       require('node:fs').writeFileSync(${JSON.stringify(report)}, JSON.stringify(files));
@@ -141,7 +141,7 @@ describe('packages', () => {
 
   test('a broker loads only the packages for checksums and file locks', async () => {
     const { env, loaded } = watchPackages();
-    const broker = await serve([], { env, dataDir: join(folder, 'data') });
+    const broker = await serve([], { env, dataDir: join(directory, 'data') });
     expect((await broker.stop()).code).toBe(0);
     expect(loaded()[0]).toMatch(/^@node-rs[\\/]crc32/);
     expect(loaded().filter((name) => !/^@node-rs[\\/]crc32/.test(name))).toEqual(['fs-native-extensions']);

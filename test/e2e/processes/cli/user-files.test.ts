@@ -17,7 +17,7 @@ let bench: ToolFixture;
 beforeAll(async () => {
   bench = await ToolFixture.start([{ name: 't' }]);
   await bench.produce('t', 0, 5);
-  mkdirSync(join(bench.directory, 'folder'));
+  mkdirSync(join(bench.directory, 'subdir'));
 });
 afterAll(() => bench.close());
 
@@ -51,11 +51,11 @@ describe('a broker', () => {
 
   test.each([
     ['a mark', `\ufeff${SECURED}`, 'f', 'none', 'none does not exist'],
-    ['UTF-16', utf16(SECURED), 'f', 'folder', 'folder is a directory, not a file'],
+    ['UTF-16', utf16(SECURED), 'f', 'subdir', 'subdir is a directory, not a file'],
     ['a no-break space', `\u00a0${SECURED}`, 'f', 'none', 'f has a no-break space (U+00A0) in the name in line 1'],
     ['no text', Buffer.from([0x50, 0x4b, 3, 4, 0, 0]), 'f', 'none', 'f is not text'],
     ['too much', Buffer.alloc(5 * 1024 * 1024, '#'), 'f', 'none', 'f is larger than the limit of 4 MiB'],
-    ['a folder', '', 'folder', 'none', 'folder is a directory, not a file'],
+    ['a directory', '', 'subdir', 'none', 'subdir is a directory, not a file'],
     [
       'a placeholder',
       `${SECURED}config.providers=file\nssl.key.password=$\{file:/none:a}`,

@@ -11,20 +11,20 @@ const RUN_MS = 25_000;
 const MAX_RUN_MS = 80_000;
 const MIN_RECORDS = 100;
 
-const folder = createTempDir();
+const directory = createTempDir();
 let isDone = false;
-// After a failure, the folder is needed to find the cause.
-afterAll(() => isDone && removeTempDir(folder));
+// After a failure, the directory is needed to find the cause.
+afterAll(() => isDone && removeTempDir(directory));
 
 test('acknowledged data survives crashes during file changes, and disk errors', async () => {
   const startMs = performance.now();
   const { totals, failed } = await runCrashes({
     seed: 1,
-    folder,
+    directory,
     goesOn: ({ acknowledgedRecords }) =>
       performance.now() < startMs + (acknowledgedRecords > MIN_RECORDS ? RUN_MS : MAX_RUN_MS),
   });
-  expect(failed, folder).toBeUndefined();
+  expect(failed, directory).toBeUndefined();
   expect(totals.checks).toBeGreaterThan(3);
   expect(totals.acknowledgedRecords).toBeGreaterThan(MIN_RECORDS);
   // The faulty disk was really loaded: it hit several kinds of calls.

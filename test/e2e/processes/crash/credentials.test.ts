@@ -22,11 +22,11 @@ const ALL_LOGINS = NAMES.flatMap((name) => PASSWORDS.map((password) => `${name}:
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const RETRY_MS = 5;
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 /** Lets applications try their logins until `stop` is called, which returns what they have seen. */
 function applications(ports: readonly number[], logins: readonly string[]) {
@@ -55,7 +55,7 @@ const only = (outcomes: readonly string[], logins: readonly string[]): string[] 
 test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 10_000 }, async () => {
   const random = seededRandom(SEED);
   const port = await freePort();
-  const dataDir = join(folder, 'data');
+  const dataDir = join(directory, 'data');
   const ends = { killed: 0, ready: 0 };
   for (let round = 0; round < ROUNDS; round++) {
     const logins = NAMES.flatMap((name) =>
@@ -87,7 +87,7 @@ test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_
           'connection.failed.authentication.delay.ms=0',
         ],
       ],
-      { env: { OTTLA_FAULTY_DISK: JSON.stringify({ folder: dataDir, fault, speed: 1 }) } },
+      { env: { OTTLA_FAULTY_DISK: JSON.stringify({ directory: dataDir, fault, speed: 1 }) } },
     );
     await until(
       'the broker is ready or dead',
@@ -120,7 +120,8 @@ test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_
 test('a cluster: a dropped user and an old password get in nowhere, and the new password is never refused', {
   timeout: 240_000,
 }, async () => {
-  const verb = (...args: string[]) => ottla('ottla', ['cluster', ...args, '--data-dir', folder], { timeoutMs: 90_000 });
+  const verb = (...args: string[]) =>
+    ottla('ottla', ['cluster', ...args, '--data-dir', directory], { timeoutMs: 90_000 });
   try {
     const first = await verb(
       'start',
@@ -132,13 +133,13 @@ test('a cluster: a dropped user and an old password get in nowhere, and the new 
       ...userOptions(['bob:one', 'carol:one']),
     );
     expect(first.code, first.stderr).toBe(0);
-    const { nodes } = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as ClusterSpec;
+    const { nodes } = JSON.parse(readFileSync(join(directory, 'cluster.json'), 'utf8')) as ClusterSpec;
     const tokens = (...args: string[]) =>
       ottla('kafka-delegation-tokens', [
         '--bootstrap-server',
         `localhost:${nodes[0]?.port}`,
         '--command-config',
-        join(folder, 'client.properties'),
+        join(directory, 'client.properties'),
         ...args,
       ]);
     expect(

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createPartitions } from '../../../../src/client/admin/topics/topic-changes.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { committed, folderWith, seedFile, withAdmin } from '../../../services/test-api/seeds/harness.ts';
+import { committed, directoryWith, seedFile, withAdmin } from '../../../services/test-api/seeds/harness.ts';
 import { type ServedBroker, serve } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
 
@@ -49,7 +49,7 @@ async function contentOf(broker: ServedBroker, topic: string) {
 
 test(`a seed is whole or untouched after a crash, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 20_000 }, async () => {
   const random = seededRandom(SEED);
-  const dataDir = folderWith();
+  const dataDir = directoryWith();
   const file = seedFile(JSON.stringify(seedWithTopic('orders')));
   const start = async (round: number): Promise<ServedBroker> => {
     const kind = round % 7 === 6 ? { kind: 'error', code: 'ENOSPC', changes: 1e6, forMs: 1e6 } : { kind: 'kill' };
@@ -61,7 +61,7 @@ test(`a seed is whole or untouched after a crash, seed ${SEED}`, { timeout: 60_0
     const fault = { ...kind, from: 'work', at, match, moment: ['before', 'half-way through', 'after'][random.int(3)] };
     const env = {
       NODE_OPTIONS: `--require ${JSON.stringify(FAULTY_DISK)}`,
-      OTTLA_FAULTY_DISK: JSON.stringify({ folder: dataDir, fault, speed: 1 }),
+      OTTLA_FAULTY_DISK: JSON.stringify({ directory: dataDir, fault, speed: 1 }),
     };
     const seed = round === 0 || random.int(2) === 0 ? ['--seed', file] : [];
     const broker = await serve(['--allow-control', '--override', 'offsets.topic.num.partitions=1', ...seed], {

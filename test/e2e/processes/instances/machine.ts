@@ -65,7 +65,7 @@ export class Machine {
     const preload = JSON.stringify(join(repository, 'test/e2e/crash/faulty-disk.cjs'));
     return {
       NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require ${preload}`,
-      OTTLA_FAULTY_DISK: JSON.stringify({ folder: this.root, fault }),
+      OTTLA_FAULTY_DISK: JSON.stringify({ directory: this.root, fault }),
     };
   }
 

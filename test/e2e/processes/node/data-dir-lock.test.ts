@@ -1,5 +1,5 @@
 /**
- * Goal: only one broker can use a data folder, even if brokers run in different containers, where process ids do not help.
+ * Goal: only one broker can use a data directory, even if brokers run in different containers, where process ids do not help.
  * A refused broker changes no file. A killed broker does not block the next one.
  */
 
@@ -28,17 +28,17 @@ import { until } from '../../../support/wait.ts';
 const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const hasContainers = spawnSync(CONTAINER[0] ?? '', [...CONTAINER.slice(1), 'true']).status === 0;
 
-const folders: string[] = [];
+const directories: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
-function newFolder(): string {
-  const folder = createTempDir();
-  folders.push(folder);
-  return folder;
+function newDirectory(): string {
+  const directory = createTempDir();
+  directories.push(directory);
+  return directory;
 }
 
 function command(prefix: readonly string[], dataDir: string): [string, string[]] {
@@ -54,18 +54,18 @@ async function start(prefix: readonly string[], dataDir: string): Promise<Backgr
   return broker;
 }
 
-/** The digests of all files below a folder. */
-function contents(folder: string): Record<string, string> {
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+/** The digests of all files below a directory. */
+function contents(directory: string): Record<string, string> {
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();
   return Object.fromEntries(
     files.flatMap((name) => {
-      const path = join(folder, name);
+      const path = join(directory, name);
       return statSync(path).isFile() ? [[name, createHash('sha1').update(readFileSync(path)).digest('hex')]] : [];
     }),
   );
 }
 
-describe('a data folder that is in use', () => {
+describe('a data directory that is in use', () => {
   test.each([
     ['process', [], []],
     ['container, seen from the machine', CONTAINER, []],
@@ -73,7 +73,7 @@ describe('a data folder that is in use', () => {
     ['container, seen from another one', CONTAINER, CONTAINER],
   ])('by a %s is refused until that broker is killed', async (_, first, second) => {
     if ([...first, ...second].length > 0 && !hasContainers) return;
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     const broker = await start(first, dataDir);
     const refused = await run(...command(second, dataDir));
     expect(refused.stderr).toMatch(/^ottla serve: Failed to acquire lock on file \.lock in .* \(process \d+/);
@@ -85,7 +85,7 @@ describe('a data folder that is in use', () => {
   });
 
   test('is refused even if its lock file was removed', async () => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     const broker = await start([], dataDir);
     unlinkSync(join(dataDir, '.lock'));
     const refused = await run(...command([], dataDir));
@@ -97,7 +97,7 @@ describe('a data folder that is in use', () => {
   });
 
   test('is not changed by a refused broker, not even its metadata log', async () => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     await (await start([], dataDir)).stop('SIGKILL');
     const lock = nodeFileSystem.lock(join(dataDir, '.lock'));
     const before = contents(dataDir);
@@ -108,7 +108,7 @@ describe('a data folder that is in use', () => {
 
   // Apache Kafka with the roles broker and controller writes to the metadata log for a moment before it takes the lock.
   test('keeps its topics when a refused Apache Kafka has written to the metadata log', async () => {
-    const dataDir = newFolder();
+    const dataDir = newDirectory();
     const broker = await start([], dataDir);
     const topics = async (running: BackgroundProcess, ...args: string[]): Promise<string> => {
       const [, address = ''] = / ready on (\S+)/.exec(running.stdout) ?? [];
@@ -135,10 +135,10 @@ describe('a data folder that is in use', () => {
     // The broker answers only when the replacement is complete.
     await topics(broker, '--list');
     // An idle broker appends nothing, and its snapshot is up to date. It must notice such a write all the same.
-    const folder = join(dataDir, '__cluster_metadata-0');
+    const directory = join(dataDir, '__cluster_metadata-0');
     const newLog = join(
-      folder,
-      await until('there is a new log', () => readdirSync(folder).find((name) => name.endsWith('.log'))),
+      directory,
+      await until('there is a new log', () => readdirSync(directory).find((name) => name.endsWith('.log'))),
     );
     appendFileSync(newLog, Buffer.alloc(100, 1));
     await until('the new log is empty again', () => statSync(newLog, { throwIfNoEntry: false })?.size === 0);

@@ -1,4 +1,4 @@
-/** Goal: brokers and clusters may use a folder that has other files, too. When they are removed, those files stay. */
+/** Goal: brokers and clusters may use a directory that has other files, too. When they are removed, those files stay. */
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ afterEach(() => removeTempDir(parent));
 const inProject = (...args: string[]) => ottla('ottla', args, { cwd: project, timeoutMs: 90_000 });
 const expectSource = () => expect(readFileSync(join(project, 'src/index.js'), 'utf8')).toBe('code');
 
-describe('ottla cluster in the folder of a project', () => {
+describe('ottla cluster in the directory of a project', () => {
   test('purge keeps the files of the project, and prints their names', async () => {
     const start = ['cluster', 'start', '--brokers', '1', '--detach', '--port', '0', '--data-dir', '.'];
     expect((await inProject(...start)).stderr).toBe('');
@@ -44,7 +44,7 @@ describe('ottla cluster in the folder of a project', () => {
     expect(readdirSync(project)).toEqual(['cluster.json', 'src']);
   });
 
-  test('purge of a copied folder does not stop the nodes of the original', async () => {
+  test('purge of a copied directory does not stop the nodes of the original', async () => {
     const start = ['cluster', 'start', '--brokers', '1', '--detach', '--port', '0', '--data-dir', '.'];
     expect((await inProject(...start)).code).toBe(0);
     const copy = join(parent, 'copy');
@@ -73,7 +73,7 @@ describe('ottla cluster in the folder of a project', () => {
   });
 });
 
-describe('ottla compose with the project folder as its data folder', () => {
+describe('ottla compose with the project directory as its data directory', () => {
   const compose = (...args: string[]) => inProject('compose', '--data-dir', '..', ...args);
   const writeCompose = async () => {
     const service = `{ image: apache/kafka:4.0.0, ports: ["${await freePort()}:9092"] }`;
@@ -102,7 +102,7 @@ describe('ottla compose with the project folder as its data folder', () => {
 });
 
 describe('startBroker({ dataDir, ephemeral: true })', () => {
-  test('removes the broker’s data from a project folder, and lists the files that stay', async () => {
+  test('removes the broker’s data from a project directory, and lists the files that stay', async () => {
     const warnings: string[] = [];
     const logger = { info: () => {}, warn: (message: string) => warnings.push(message), error: () => {} };
     const broker = await startBroker({ dataDir: project, ephemeral: true, topics: ['orders'], logger });
@@ -120,7 +120,7 @@ describe('startBroker({ dataDir, ephemeral: true })', () => {
     await broker.close();
   });
 
-  test('removes all files of the broker: segments, deleted topics, snapshots, and the folder', async () => {
+  test('removes all files of the broker: segments, deleted topics, snapshots, and the directory', async () => {
     const dataDir = join(project, 'data');
     const config = { 'log.segment.bytes': 1_048_576, 'metadata.log.max.record.bytes.between.snapshots': 1 };
     const broker = await startBroker({ dataDir, ephemeral: true, config, topics: ['kept', 'deleted'] });

@@ -1,4 +1,4 @@
-/** Goal: a folder that was served with logins or ACLs is not served without them, unless the user says so. */
+/** Goal: a directory that was served with logins or ACLs is not served without them, unless the user says so. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -51,7 +51,7 @@ test('the library rejects a start that drops users or ACLs, and remembers when t
   await expect(served()).rejects.toThrow('was served with authentication');
 });
 
-test('a folder with ACLs and no record of its protection, as Apache Kafka leaves it, gets a warning', async () => {
+test('a directory with ACLs and no record of its protection, as Apache Kafka leaves it, gets a warning', async () => {
   await served({ users, acls: [{ principal: 'User:bob', operation: 'Read', topic: 't' }] });
   for (const name of ['ottla-security.json', 'ottla-security.properties']) rmSync(join(dataDir, name));
   expect(await served()).toEqual([expect.stringContaining('has ACLs, but this start has no authorizer')]);
@@ -64,13 +64,13 @@ test('the loss of TLS alone is a warning', async () => {
   expect(await served()).toEqual([]);
 });
 
-test('the state file of 0.2.0 protects its folder', async () => {
+test('the state file of 0.2.0 protects its directory', async () => {
   await served();
   writeFileSync(join(dataDir, 'ottla-security.json'), '{"nodePassword":"p","userNames":["alice"],"acls":false}\n');
   await expect(served()).rejects.toThrow('was served with authentication');
 });
 
-test("Kafka's properties protect a folder, too, and --port keeps their authentication", async () => {
+test("Kafka's properties protect a directory, too, and --port keeps their authentication", async () => {
   const file = join(parent, 'server.properties');
   writeFileSync(
     file,
@@ -94,7 +94,7 @@ test("Kafka's properties protect a folder, too, and --port keeps their authentic
   );
   writeFileSync(file, '');
   expect((await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir, '--config', file])).code).toBe(1);
-  // Listeners that the user has named count as in Kafka, but the folder does not forget its protection.
+  // Listeners that the user has named count as in Kafka, but the directory does not forget its protection.
   const warnings = await served({ config: { listeners: 'PLAINTEXT://127.0.0.1:0' } });
   expect(warnings).toEqual([expect.stringContaining('anyone who can reach the port would have full access')]);
   await expect(served()).rejects.toThrow('was served with authentication');

@@ -20,10 +20,10 @@ import { mechanismsOf, saslProperties, visibleTopics, withClient } from '../../.
 import { until } from '../../../support/wait.ts';
 
 let parent: string;
-let folder: string;
+let directory: string;
 beforeEach(() => {
   parent = createTempDir();
-  folder = join(parent, 'data');
+  directory = join(parent, 'data');
 });
 afterEach(() => removeTempDir(parent));
 
@@ -32,7 +32,7 @@ const USERS = ['--user', 'admin:a', '--user', 'billing:old'];
 const PATIENCE = { timeout: 60_000 };
 const RESET = 'billing had another password or none, and now has that of --user';
 
-const adminProperties = () => Object.fromEntries(readPropertiesFile('client.properties', folder));
+const adminProperties = () => Object.fromEntries(readPropertiesFile('client.properties', directory));
 const isPrivate = (path: string): boolean => (statSync(path).mode & 0o077) === 0;
 
 function changePassword(): Promise<unknown> {
@@ -41,7 +41,7 @@ function changePassword(): Promise<unknown> {
 }
 
 async function served(args: string[], env: Record<string, string> = {}) {
-  const broker = await serve(args, { dataDir: folder, env });
+  const broker = await serve(args, { dataDir: directory, env });
   onTestFinished(async () => void (await broker.stop()));
   return broker;
 }
@@ -76,7 +76,7 @@ test('a changed password ends PLAIN, removed ones end HTTP, and serve says when 
 
 test('a cluster keeps a changed password until --user is given again', { timeout: 180_000 }, async () => {
   const cluster = async (...args: string[]): Promise<string> => {
-    const { code, stderr } = await ottla('ottla', ['cluster', ...args, '--data-dir', folder], { timeoutMs: 90_000 });
+    const { code, stderr } = await ottla('ottla', ['cluster', ...args, '--data-dir', directory], { timeoutMs: 90_000 });
     expect(code, stderr).toBe(0);
     return stderr;
   };
@@ -84,7 +84,7 @@ test('a cluster keeps a changed password until --user is given again', { timeout
     expect(
       await cluster('start', '--detach', '--brokers', '2', '--port', `${await freePort()}`, ...USERS),
     ).not.toContain('another pass');
-    if (process.platform !== 'win32') expect(isPrivate(folder)).toBe(true);
+    if (process.platform !== 'win32') expect(isPrivate(directory)).toBe(true);
     await changePassword();
     await cluster('stop');
     await cluster('start', '--detach');
@@ -104,7 +104,7 @@ test('the tools go to the broker that client.properties names, and not to a newe
   const broker = await served([...USERS, '--topic', 'orders'], env);
   const newer = await serve([], { env });
   onTestFinished(async () => void (await newer.stop()));
-  const file = join(folder, 'client.properties');
+  const file = join(directory, 'client.properties');
   expect((await ottla('ottla', ['topics', '--list', '--command-config', file], { env })).stdout).toBe('orders\n');
   const ready = await ottla('ottla', ['ready'], { env: { ...env, OTTLA_COMMAND_CONFIG: file } });
   expect(ready.stdout).toBe(`ottla: ${broker.bootstrap} is ready\n`);
@@ -117,7 +117,7 @@ test('serve ends the delegation tokens of a dropped user', async () => {
   const key = ['--override', 'delegation.token.secret.key=k'];
   const first = await served([...USERS, ...key]);
   const tokens = async (...args: string[]): Promise<string> => {
-    const env = { OTTLA_COMMAND_CONFIG: join(folder, 'client.properties') };
+    const env = { OTTLA_COMMAND_CONFIG: join(directory, 'client.properties') };
     const { code, stdout, stderr } = await ottla('ottla', ['delegation-tokens', ...args], { env });
     expect(code, stderr).toBe(0);
     return stdout;
@@ -134,7 +134,7 @@ test('serve ends the delegation tokens of a dropped user', async () => {
 test('over TLS, a quota counts for the user who has authenticated, and for nobody else', async () => {
   await served([...USERS, '--tls', '--topic', 'orders']);
   const quota = ['--entity-type', 'users', '--entity-name', 'billing', '--add-config', 'producer_byte_rate=1000'];
-  const env = { OTTLA_COMMAND_CONFIG: join(folder, 'client.properties') };
+  const env = { OTTLA_COMMAND_CONFIG: join(directory, 'client.properties') };
   expect((await ottla('ottla', ['configs', '--alter', ...quota], { env })).code).toBe(0);
   const pauseOf = (name: string, password: string): Promise<number> =>
     withClient({ ...adminProperties(), ...saslProperties(name, password) }, async (client) => {
@@ -167,15 +167,15 @@ test.skipIf(process.platform !== 'linux')('a running tool shows no password in t
   expect(commandLine()).not.toContain('hunter2');
 });
 
-test.skipIf(process.platform === 'win32')('--user makes a new folder private, and no other', async () => {
+test.skipIf(process.platform === 'win32')('--user makes a new directory private, and no other', async () => {
   await (await served(USERS)).stop();
-  expect(isPrivate(folder)).toBe(true);
+  expect(isPrivate(directory)).toBe(true);
 
-  folder = join(parent, 'mine');
-  mkdirSync(folder);
-  const { mode } = statSync(folder);
+  directory = join(parent, 'mine');
+  mkdirSync(directory);
+  const { mode } = statSync(directory);
   await served(USERS);
-  expect(statSync(folder).mode).toBe(mode);
+  expect(statSync(directory).mode).toBe(mode);
 });
 
 test('each refusal is logged once without --verbose, and made-up names do not flood the log', async () => {
@@ -204,7 +204,7 @@ test("the ready lines of a broker with the user's own SASL configs ask for a fil
     'listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="a" user_a="a" user_b="b";',
   ];
   writeFileSync(config, properties.join('\n'));
-  const broker = background(process.execPath, OTTLA, 'serve', '--config', config, '--data-dir', folder);
+  const broker = background(process.execPath, OTTLA, 'serve', '--config', config, '--data-dir', directory);
   const [, address = ''] = await broker.untilPrinted(/ready on (\S+)/);
   await until('the commands', () => broker.stderr.includes('Ctrl-C') || undefined);
   expect(broker.stderr).toContain('--command-config client.properties first-topic -p 3');

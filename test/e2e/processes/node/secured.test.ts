@@ -20,32 +20,32 @@ import { MECHANISMS, mechanismsOf, visibleTopics } from '../../../support/sasl-c
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 const OTTLA = join(repository, 'bin/ottla');
 
-function clientOfFolder(bootstrapServers: string): Record<string, string> {
+function clientOfDirectory(bootstrapServers: string): Record<string, string> {
   return {
-    ...Object.fromEntries(readPropertiesFile('client.properties', folder)),
+    ...Object.fromEntries(readPropertiesFile('client.properties', directory)),
     'bootstrap.servers': bootstrapServers,
   };
 }
 
 /** The files with a text that other users of the machine can read. */
 function readableFilesWith(text: string): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => {
-    const found = statSync(join(folder, name), { throwIfNoEntry: false });
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => {
+    const found = statSync(join(directory, name), { throwIfNoEntry: false });
     if (found === undefined || !found.isFile() || (found.mode & 0o044) === 0 || /index$/.test(name)) return false;
-    return readFileSync(join(folder, name)).includes(text);
+    return readFileSync(join(directory, name)).includes(text);
   });
 }
 
 test('the ready lines of serve give access, and a later start without users is warned', async () => {
-  const args = ['serve', '--port', '0', '--data-dir', folder, '--topic', 'orders', '--verbose'];
+  const args = ['serve', '--port', '0', '--data-dir', directory, '--topic', 'orders', '--verbose'];
   const broker = new BackgroundProcess(process.execPath, [
     OTTLA,
     ...args,
@@ -61,7 +61,7 @@ test('the ready lines of serve give access, and a later start without users is w
     () =>
       /(?:export |set "|\$env:)OTTLA_COMMAND_CONFIG(?:=| = ")([^\s"]+)[\s\S]*Ctrl-C/.exec(broker.stderr) ?? undefined,
   );
-  expect(broker.stdout).toContain(`SASL users: alice (super user); ACLs enforced; TLS with the CA ${folder}`);
+  expect(broker.stdout).toContain(`SASL users: alice (super user); ACLs enforced; TLS with the CA ${directory}`);
   const listed = await ottla('kafka-topics', ['--bootstrap-server', address, '--list'], {
     env: { OTTLA_COMMAND_CONFIG: file },
   });
@@ -72,42 +72,42 @@ test('the ready lines of serve give access, and a later start without users is w
   expect(broker.stdout + broker.stderr).not.toContain('hunter2');
   if (!IS_WINDOWS) expect(readableFilesWith('hunter2')).toEqual([]);
 
-  const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', folder]);
+  const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', directory]);
   expect(refused).toMatchObject({
     code: 1,
     stdout: '',
     stderr: expect.stringContaining('Add --user alice --tls --acls, or --no-users'),
   });
-  const open = await serve(['--no-users'], { dataDir: folder });
+  const open = await serve(['--no-users'], { dataDir: directory });
   const withOldExport = () => ottla('ottla', ['topics', '--list'], { env: { OTTLA_COMMAND_CONFIG: file } });
   expect((await withOldExport()).stdout).toBe('orders\n');
   await open.stop();
   const down = await ottla('ottla', ['topics'], { env: { OTTLA_COMMAND_CONFIG: file } });
   expect(down.stderr).toMatch(/Start your stopped broker with: ottla start \S+\n$/);
   const unknown = await ottla('ottla', ['topics'], {
-    env: { ...isolatedInstancesEnv(join(folder, 'other')), OTTLA_COMMAND_CONFIG: file },
+    env: { ...isolatedInstancesEnv(join(directory, 'other')), OTTLA_COMMAND_CONFIG: file },
   });
   expect(unknown.stderr).toMatch(/Start one \(add the --user, --tls and --acls that it had\) with: ottla start/);
 });
 
 test('OTTLA_USERS names users, and the JSON names the files', async () => {
-  const broker = await serve([], { dataDir: folder, env: { OTTLA_USERS: 'alice:a:1,bob:b' } });
+  const broker = await serve([], { dataDir: directory, env: { OTTLA_USERS: 'alice:a:1,bob:b' } });
   onTestFinished(async () => void (await broker.stop()));
-  const commandConfig = join(folder, 'client.properties');
+  const commandConfig = join(directory, 'client.properties');
   expect(broker.ready).toMatchObject({
     security: { protocol: 'SASL_PLAINTEXT', users: ['alice', 'bob'], commandConfig },
   });
-  expect(await mechanismsOf(clientOfFolder(broker.bootstrap), 'alice', 'a:1')).toEqual(MECHANISMS);
+  expect(await mechanismsOf(clientOfDirectory(broker.bootstrap), 'alice', 'a:1')).toEqual(MECHANISMS);
 });
 
 test.skipIf(!HAS_PTY)('a terminal asks for a missing password and does not show it', async () => {
-  const line = `${process.execPath} ${OTTLA} serve --port 0 --data-dir ${folder} --user alice`;
+  const line = `${process.execPath} ${OTTLA} serve --port 0 --data-dir ${directory} --user alice`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
   onTestFinished(async () => void (await terminal.stop()));
   await terminal.untilPrinted(/Password for alice:/);
   terminal.child.stdin.write('hunter2\r');
   const [, address = ''] = await terminal.untilPrinted(/ready on (\S+)\s/);
-  expect(await mechanismsOf(clientOfFolder(address), 'alice', 'hunter2')).toEqual(MECHANISMS);
+  expect(await mechanismsOf(clientOfDirectory(address), 'alice', 'hunter2')).toEqual(MECHANISMS);
   expect(terminal.stdout).not.toContain('hunter2');
   terminal.child.stdin.write('\x03');
   await terminal.untilPrinted(/has stopped/);
@@ -119,7 +119,7 @@ test.each([
   [['--user=alice:hunter2', 'serve'], 'unknown option --user.'],
   [['cluster', 'start', '--user', 'alice', 'hunter2'], '--user applies to the whole cluster'],
 ])('%j is refused without its password', async (args, text) => {
-  const { code, stderr } = await ottla('ottla', [...args, '--data-dir', folder]);
+  const { code, stderr } = await ottla('ottla', [...args, '--data-dir', directory]);
   expect([code, stderr.includes('hunter2')]).toEqual([1, false]);
   expect(stderr).toContain(text);
 });
@@ -149,7 +149,7 @@ test('a command line is shown without its secrets', () => {
 test('a cluster keeps its protection for all commands, until start changes it', { timeout: 180_000 }, async () => {
   let printed = '';
   const cluster = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await ottla('ottla', ['cluster', ...args, '--data-dir', folder], {
+    const { code, stdout, stderr } = await ottla('ottla', ['cluster', ...args, '--data-dir', directory], {
       timeoutMs: 90_000,
     });
     expect(code, stderr).toBe(0);
@@ -157,7 +157,7 @@ test('a cluster keeps its protection for all commands, until start changes it', 
     return stdout;
   };
   const start = async (...args: string[]) =>
-    clientOfFolder(JSON.parse(await cluster('start', '--detach', '--output', 'json', ...args)).bootstrapServers);
+    clientOfDirectory(JSON.parse(await cluster('start', '--detach', '--output', 'json', ...args)).bootstrapServers);
   try {
     await start(
       '--brokers',
@@ -187,5 +187,5 @@ test('a cluster keeps its protection for all commands, until start changes it', 
   } finally {
     await cluster('purge', '--yes');
   }
-  expect(printed).toContain(`removed ${folder}`);
+  expect(printed).toContain(`removed ${directory}`);
 });

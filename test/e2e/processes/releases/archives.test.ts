@@ -17,7 +17,7 @@ function open(kind: DataKind, archived: ArchivedMachine): Promise<void> {
   return onMachine(CHECKOUT, async (machine) => {
     machine.servesInProcess = true;
     machine.launchesInProcess = true;
-    await kind.check(machine, await unpack(archived, machine.folder), false);
+    await kind.check(machine, await unpack(archived, machine.directory), false);
   });
 }
 

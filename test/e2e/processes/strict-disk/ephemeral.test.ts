@@ -1,4 +1,4 @@
-/** Goal: a broker without a data folder of its own leaves nothing on a strict disk, also when its process ends at once. */
+/** Goal: a broker without a data directory of its own leaves nothing on a strict disk, also when its process ends at once. */
 import { mkdirSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

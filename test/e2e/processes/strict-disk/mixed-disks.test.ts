@@ -19,7 +19,7 @@ import { until } from '../../../support/wait.ts';
 
 const LAYER = join(repository, 'test/e2e/strict-disk/strict-disk.cjs');
 
-/** A data folder in which `orders` and `Orders` have a record each, and a way to serve it on a strict disk. */
+/** A data directory in which `orders` and `Orders` have a record each, and a way to serve it on a strict disk. */
 async function bothTopics() {
   const home = realpathSync(createTempDir());
   const dataDir = join(home, 'disk', 'data');
@@ -41,12 +41,12 @@ async function bothTopics() {
   const { broker, connection } = await start('', ['--topic', 'orders', '--topic', 'Orders']);
   for (const topic of ['orders', 'Orders']) await produceBatch(connection, topic, 0, [`record of ${topic}`]);
   await broker.stop();
-  // This process may be on a strict disk itself, and then cannot tell the two folders apart.
+  // This process may be on a strict disk itself, and then cannot tell the two directories apart.
   const shell = (command: string) => execFileSync('sh', ['-c', command], { cwd: dataDir });
   return { dataDir, shell, startStrictly: () => start(`--require "${LAYER}"`) };
 }
 
-test('the topic that has the folder keeps it, and the other gets one when that topic is deleted', async () => {
+test('the topic that has the directory keeps it, and the other gets one when that topic is deleted', async () => {
   const { shell, startStrictly } = await bothTopics();
   shell('rm -r Orders-0');
   const { broker, connection } = await startStrictly();
@@ -60,7 +60,7 @@ test('the topic that has the folder keeps it, and the other gets one when that t
   expect(await until('Orders has a log', () => readAll(connection, 'Orders', 0).catch(() => undefined))).toEqual([]);
 });
 
-test('a folder into which a copy has merged both topics is served for neither, and stays where it is', async () => {
+test('a directory into which a copy has merged both topics is served for neither, and stays where it is', async () => {
   const { dataDir, shell, startStrictly } = await bothTopics();
   shell('cp orders-0/* Orders-0 && rm -r orders-0');
   const { broker, connection } = await startStrictly();

@@ -12,15 +12,15 @@ const PRELUDE = `
   fs.mkdirSync('dir');
   fs.writeFileSync('dir/file', 'text');`;
 
-function newFolder(): string {
-  const folder = realpathSync(createTempDir());
-  onTestFinished(() => removeTempDir(folder));
-  return folder;
+function newDirectory(): string {
+  const directory = realpathSync(createTempDir());
+  onTestFinished(() => removeTempDir(directory));
+  return directory;
 }
 
-/** Runs the body of a function in a folder that has `dir/file`. Returns its result and the first line of each violation. */
+/** Runs the body of a function in a directory that has `dir/file`. Returns its result and the first line of each violation. */
 async function outcomeOf(body: string, isStrict: boolean): Promise<{ result: unknown; violations: string[] }> {
-  const home = newFolder();
+  const home = newDirectory();
   const cwd = join(home, 'disk');
   mkdirSync(cwd);
   const env = { OTTLA_STRICT_DISK: home, NODE_OPTIONS: isStrict ? `--require "${join(HERE, 'strict-disk.cjs')}"` : '' };
@@ -49,7 +49,7 @@ test.each([
     strict: [['Dir'], true],
   },
   {
-    rule: 'a folder with an open file is not renamed',
+    rule: 'a directory with an open file is not renamed',
     body: `const file = fs.openSync('dir/file');
       const first = codeOf(() => fs.renameSync('dir', 'new'));
       fs.closeSync(file);
@@ -68,7 +68,7 @@ test.each([
     violation: /^EPERM: .*dir\/file is open, rename/,
   },
   {
-    rule: 'a removed file keeps its folder while it is open',
+    rule: 'a removed file keeps its directory while it is open',
     body: `fs.openSync('dir/file'); fs.unlinkSync('dir/file'); return codeOf(() => fs.rmdirSync('dir'));`,
     linux: 'done',
     strict: 'ENOTEMPTY',
@@ -110,15 +110,15 @@ test.each([
 });
 
 test('a test file fails when a process that it started has swallowed a violation', async () => {
-  const folder = newFolder();
+  const directory = newDirectory();
   const script = 'try { fs.mkdirSync(os.tmpdir() + "/nul.x") } catch {}';
   const call = `(await import('node:child_process')).execFileSync(process.execPath, ['-e', '${script}'])`;
-  writeFileSync(join(folder, 'quiet.test.mjs'), `test('quiet', async () => void ${call});`);
+  writeFileSync(join(directory, 'quiet.test.mjs'), `test('quiet', async () => void ${call});`);
   const config = { test: { globals: true, setupFiles: [join(HERE, 'setup.ts')] } };
-  writeFileSync(join(folder, 'vitest.config.mjs'), `export default ${JSON.stringify(config)};`);
+  writeFileSync(join(directory, 'vitest.config.mjs'), `export default ${JSON.stringify(config)};`);
   const vitest = join(repository, 'node_modules/vitest/vitest.mjs');
-  const env = { NODE_OPTIONS: '', NO_COLOR: '1', TMPDIR: folder };
-  const { code, stdout, stderr } = await run(process.execPath, [vitest, 'run'], { cwd: folder, env });
+  const env = { NODE_OPTIONS: '', NO_COLOR: '1', TMPDIR: directory };
+  const { code, stdout, stderr } = await run(process.execPath, [vitest, 'run'], { cwd: directory, env });
   expect([code, stdout, stderr]).toEqual([
     1,
     expect.stringMatching(/Tests +1 passed/),

@@ -10,26 +10,26 @@ import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '
 import { IS_WINDOWS, tempDirEnv } from '../../../support/system.ts';
 import { until } from '../../../support/wait.ts';
 
-let folder: string;
+let directory: string;
 const children: ChildProcess[] = [];
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
 afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL');
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
-const env = () => tempDirEnv(folder);
+const env = () => tempDirEnv(directory);
 const scriptOf = (code: string): string => {
-  const path = join(folder, 'suite.mjs');
+  const path = join(directory, 'suite.mjs');
   const library = JSON.stringify(pathToFileURL(join(repository, 'dist/index.js')));
   writeFileSync(path, `import { startBroker, startCluster } from ${library};\n${code}`);
   return path;
 };
 /** On Windows each running process also has a mark there. */
-const left = () => readdirSync(folder).filter((name) => /^ottla-(?!process-)/.test(name));
-const pathsIn = (name: string) => readdirSync(join(folder, name), { recursive: true });
+const left = () => readdirSync(directory).filter((name) => /^ottla-(?!process-)/.test(name));
+const pathsIn = (name: string) => readdirSync(join(directory, name), { recursive: true });
 
 /** Starts a script that keeps running; resolves when it has printed something. */
 async function startScript(code: string): Promise<ChildProcess> {
@@ -47,7 +47,7 @@ test.each([
   ['ends normally', ''],
   ['ends with process.exit', 'process.exit(0);'],
   ['closes its broker last', 'await broker.close(); console.log("closed");'],
-])('a process that %s leaves no folder', async (_how, end) => {
+])('a process that %s leaves no directory', async (_how, end) => {
   const code = `const broker = await startBroker({ topics: [{ name: 'a', records: ['x'] }] });
     console.log((await broker.records('a')).length); ${end}`;
   const { stdout, stderr, code: exitCode } = await run(process.execPath, [scriptOf(code)], { env: env() });
@@ -77,7 +77,7 @@ test.skipIf(IS_WINDOWS)('a paused node ends when its process is killed', async (
     console.log(cluster.nodes[0].pid); setInterval(() => {}, 1000);`;
   const child = await startScript(code);
   const [name = ''] = left();
-  const { pid } = JSON.parse(readFileSync(join(folder, name, 'node-1/process.json'), 'utf8')) as { pid: number };
+  const { pid } = JSON.parse(readFileSync(join(directory, name, 'node-1/process.json'), 'utf8')) as { pid: number };
   expect(() => process.kill(pid, 0)).not.toThrow();
   child.kill('SIGKILL');
   await until('the node has ended', () => identifyProcess(pid) === undefined);
@@ -103,7 +103,7 @@ test.each([
   expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: '', stderr: '', code: 0 });
 });
 
-test('the next start removes the folders of killed processes and nothing else', async () => {
+test('the next start removes the directories of killed processes and nothing else', async () => {
   const code = `await startBroker(); await startCluster({ brokers: 1 }); console.log('ready'); setInterval(() => {}, 1000);`;
   const child = await startScript(code);
   const running = await startScript(`await startBroker({ keepAlive: true }); console.log('ready');`);
@@ -111,17 +111,17 @@ test('the next start removes the folders of killed processes and nothing else', 
   await until('it ended', async () => child.signalCode !== null);
   const mine = left().filter((name) => name.includes(`-${child.pid}-`));
   expect(mine).toHaveLength(2);
-  // A user has put a file of their own into the folder.
+  // A user has put a file of their own into the directory.
   const [broker = ''] = mine.filter((name) => name.startsWith('ottla-broker-'));
-  writeFileSync(join(folder, broker, 'notes.txt'), 'mine');
-  mkdirSync(join(folder, `ottla-broker-${child.pid}-abcdef`));
+  writeFileSync(join(directory, broker, 'notes.txt'), 'mine');
+  mkdirSync(join(directory, `ottla-broker-${child.pid}-abcdef`));
   const script = scriptOf(`await startBroker(); await startCluster({ brokers: 1 });`);
   expect((await run(process.execPath, [script], { env: env() })).stderr).toBe('');
-  expect(readdirSync(join(folder, broker))).toEqual(['notes.txt']);
+  expect(readdirSync(join(directory, broker))).toEqual(['notes.txt']);
   expect(left().sort()).toEqual(
     [broker, `ottla-broker-${child.pid}-abcdef`, ...left().filter((name) => name.includes(`-${running.pid}-`))].sort(),
   );
-  expect(existsSync(join(folder, 'suite.mjs'))).toBe(true);
+  expect(existsSync(join(directory, 'suite.mjs'))).toBe(true);
 });
 
 test('the next start keeps temporary data that is not ephemeral, or that another start has taken over', async () => {
@@ -133,7 +133,7 @@ test('the next start keeps temporary data that is not ephemeral, or that another
   await until('it ended', async () => child.signalCode !== null);
   const before = left().filter((name) => name.includes(`-${child.pid}-`));
   expect(before).toHaveLength(3);
-  const dataDir = join(folder, before.find((name) => !/orders-0/.test(pathsIn(name).join())) ?? '');
+  const dataDir = join(directory, before.find((name) => !/orders-0/.test(pathsIn(name).join())) ?? '');
   const script = scriptOf(`const adopted = await startCluster({ dataDir: ${JSON.stringify(dataDir)} });
     await startBroker(); await startCluster({ brokers: 1 }); console.log(adopted.nodes[0].state); await adopted.close();`);
   expect(await run(process.execPath, [script], { env: env() })).toEqual({ stdout: 'running\n', stderr: '', code: 0 });
@@ -148,7 +148,7 @@ test.skipIf(IS_WINDOWS)(
     // The pid in the name belongs to no process here.
     const [name = ''] = left().filter((each) => each.includes(`-${child.pid}-`));
     const renamed = name.replace(`-${child.pid}-`, `-${2 ** 31 - 2}-`);
-    renameSync(join(folder, name), join(folder, renamed));
+    renameSync(join(directory, name), join(directory, renamed));
     await run(process.execPath, [scriptOf('await startCluster({ brokers: 1 });')], { env: env() });
     expect(pathsIn(renamed).join()).toContain('meta.properties');
   },

@@ -18,10 +18,10 @@ async function started(options: StartBrokerOptions) {
   return broker;
 }
 
-function newFolder(): string {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
-  return folder;
+function newDirectory(): string {
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
+  return directory;
 }
 
 test('kafkajs and the helpers get in with every protection, and a user without ACLs sees nothing', async () => {
@@ -94,7 +94,7 @@ test.each([
 });
 
 test('a new password and a dropped user count at the next start; users of kafka-configs and the authority stay', async () => {
-  const dataDir = newFolder();
+  const dataDir = newDirectory();
   const first = await started({ dataDir, tls: true, users: { alice: 'old', bob: 'b' } });
   const before = first.clientOptions();
   const carol = { user: 'carol', password: 'c', mechanism: 1, iterations: 4096 };
@@ -109,8 +109,8 @@ test('a new password and a dropped user count at the next start; users of kafka-
   expect(await mechanismsOf(properties, 'carol', 'c')).toEqual(['SCRAM-SHA-256']);
 });
 
-test('a start on a folder in use does not change its users', async () => {
-  const dataDir = newFolder();
+test('a start on a directory in use does not change its users', async () => {
+  const dataDir = newDirectory();
   await started({ dataDir, users: { alice: 'a' } });
   const files = () =>
     ['client.properties', 'ottla-security.json'].map((name) => readFileSync(join(dataDir, name), 'utf8'));
@@ -131,7 +131,7 @@ test.skipIf(IS_WINDOWS)('only the owner can read the secrets and the metadata lo
 });
 
 test("a client.properties of the user's is neither replaced nor removed", async () => {
-  const dataDir = newFolder();
+  const dataDir = newDirectory();
   writeFileSync(join(dataDir, 'client.properties'), 'mine');
   await expect(startBroker({ dataDir, ephemeral: true, tls: true })).rejects.toThrow(
     "client.properties is not ottla's",

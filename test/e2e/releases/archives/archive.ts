@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { releaseFolder } from '../builds.ts';
+import { releaseDirectory } from '../builds.ts';
 
 /** Without `text` and `base64`, it is a directory. */
 export interface ArchivedFile {
@@ -28,7 +28,7 @@ type Archive = ReadonlyMap<string, ArchivedMachine>;
 /** The highest quality takes many times as long. */
 const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
-const pathOf = (version: string, name = ''): string => join(releaseFolder(version), 'fixtures', name);
+const pathOf = (version: string, name = ''): string => join(releaseDirectory(version), 'fixtures', name);
 
 /** A release without an archive has an empty one. */
 export function readArchive(version: string): Archive {

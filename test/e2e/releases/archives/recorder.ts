@@ -19,8 +19,8 @@ describe.each(RELEASES)('the archive of %s', (version) => {
         machine.env['NODE_OPTIONS'] = `--require ${JSON.stringify(join(import.meta.dirname, 'anonymous-host.cjs'))}`;
         const expected = await kind.write(machine);
         await kind.stopNodes?.(machine, expected);
-        const archived = pack(machine.folder, expected);
-        const ownPaths = [basename(machine.folder), repository, process.execPath];
+        const archived = pack(machine.directory, expected);
+        const ownPaths = [basename(machine.directory), repository, process.execPath];
         const hasOwnPath = (part: unknown): boolean => ownPaths.some((path) => JSON.stringify(part).includes(path));
         expect([archived.expected, ...archived.files].filter(hasOwnPath), 'paths of this machine').toEqual([]);
         archive.set(kind.name, archived);

@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { releaseFolder } from '../builds.ts';
+import { releaseDirectory } from '../builds.ts';
 import { Surface } from '../surface.ts';
 import { missingCases } from './completeness.ts';
 import { differences, RECORDED_RELEASES, type Result, readRecordings, recordingOf } from './recording.ts';
 
 describe.each(RECORDED_RELEASES)('the outputs of %s', (version) => {
-  const surface = Surface.parse(readFileSync(join(releaseFolder(version), 'surface.txt'), 'utf8'));
+  const surface = Surface.parse(readFileSync(join(releaseDirectory(version), 'surface.txt'), 'utf8'));
   const releases = RECORDED_RELEASES.slice(0, RECORDED_RELEASES.indexOf(version) + 1);
   const recordings = releases.flatMap((release) => [...readRecordings(release).values()].flat());
 

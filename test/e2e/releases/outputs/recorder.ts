@@ -85,7 +85,7 @@ export class Recorder {
   }
 
   #normalize(finished: Finished): Finished {
-    let stdout = finished.stdout.replaceAll(this.machine.folder, '<machine>');
+    let stdout = finished.stdout.replaceAll(this.machine.directory, '<machine>');
     for (const [pattern, placeholder] of VARIABLE_PARTS) stdout = stdout.replace(pattern, placeholder);
     return { ...finished, stdout };
   }

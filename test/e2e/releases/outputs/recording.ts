@@ -1,7 +1,7 @@
 /** What a script may rely on in the result of a command, and the file `outputs.txt` that stores it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RELEASES, releaseFolder } from '../builds.ts';
+import { RELEASES, releaseDirectory } from '../builds.ts';
 import { isObject, jsonDifferences, maskJson, parseEach } from './json.ts';
 import { isOnlyTable, maskTables, tablesIn, tablesMatch } from './tables.ts';
 
@@ -75,9 +75,11 @@ function stdoutDifferences({ command, code, kind, stdout }: Recording, actual: s
 }
 
 /** The releases that have a `scenarios.ts`. */
-export const RECORDED_RELEASES = RELEASES.filter((version) => existsSync(join(releaseFolder(version), 'scenarios.ts')));
+export const RECORDED_RELEASES = RELEASES.filter((version) =>
+  existsSync(join(releaseDirectory(version), 'scenarios.ts')),
+);
 
-export const recordingsPath = (version: string): string => join(releaseFolder(version), 'outputs.txt');
+export const recordingsPath = (version: string): string => join(releaseDirectory(version), 'outputs.txt');
 
 export function formatRecordings(scenario: string, recordings: readonly Recording[]): string {
   const entries = recordings.map(

@@ -58,8 +58,8 @@ test('a large topic is deleted completely, and a new one with its name starts em
   await produce(connection, [0, 1049], 'old');
   await connection.send(deleteTopicsRequest, deleteTopicsResponse, 5, { topicNames: ['t'], timeoutMs: 60_000 });
   await create(connection, 1);
-  const folders = (): string[] => readdirSync(dataDir).filter((name) => /^t-\d+$/.test(name));
-  await until('only the new folder is left', () => folders().join() === 't-0', 60_000);
+  const directories = (): string[] => readdirSync(dataDir).filter((name) => /^t-\d+$/.test(name));
+  await until('only the new directory is left', () => directories().join() === 't-0', 60_000);
   expect(await produce(connection, [0], 'new')).toEqual([[0, 0]]);
 }, 120_000);
 

@@ -30,8 +30,8 @@ import {
 } from './harness.ts';
 
 const { plan, start, connectTls } = tlsBrokers();
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 
 const usersOf = (node: BrokerServer): string[] =>
   [...node.internals.listeners.connections()].map(({ info }) => info.principal.name);
@@ -107,7 +107,7 @@ describe('new stores', () => {
     (await connectTls(broker, options)).socket.getPeerX509Certificate()?.toString();
 
   test('a file with new content is read when its path is set again, and a bad one changes nothing', async () => {
-    const file = join(folder, 'server.pem');
+    const file = join(directory, 'server.pem');
     const write = ({ key, certificate }: CertifiedKey): void => writeFileSync(file, key + certificate);
     write(serverKey);
     const { broker, log } = await start({}, { 'ssl.keystore.type': 'PEM', 'ssl.keystore.location': file });

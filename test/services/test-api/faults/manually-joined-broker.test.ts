@@ -1,4 +1,4 @@
-/** Goal: a broker that shares no folder with the others takes only rules for itself, also for requests that it forwards. */
+/** Goal: a broker that shares no directory with the others takes only rules for itself, also for requests that it forwards. */
 import { expect, test } from 'vitest';
 import {
   createTopicsRequest,

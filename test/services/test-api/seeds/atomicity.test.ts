@@ -99,7 +99,7 @@ describe('recordsFile', () => {
     expect(await valuesOf(broker, 't')).toEqual(['checked']);
   });
 
-  test('has only one copy in the folder, and none when its seed is forgotten', async () => {
+  test('has only one copy in the directory, and none when its seed is forgotten', async () => {
     const path = withFile('{"value":"first"}');
     await broker.seed(path);
     const { length } = copies();

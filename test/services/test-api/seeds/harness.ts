@@ -12,20 +12,20 @@ interface Reachable {
   readonly bootstrapServers: string;
 }
 
-/** A folder that ends with the test. */
-export function folderWith(files: Readonly<Record<string, string | Buffer>> = {}): string {
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
+/** A directory that ends with the test. */
+export function directoryWith(files: Readonly<Record<string, string | Buffer>> = {}): string {
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
   for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), content);
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), content);
   }
-  return folder;
+  return directory;
 }
 
-/** The path of `kafka.yaml` in a new folder. */
+/** The path of `kafka.yaml` in a new directory. */
 export function seedFile(text: string | Buffer, others: Readonly<Record<string, string | Buffer>> = {}): string {
-  return join(folderWith({ 'kafka.yaml': text, ...others }), 'kafka.yaml');
+  return join(directoryWith({ 'kafka.yaml': text, ...others }), 'kafka.yaml');
 }
 
 export async function withAdmin<T>(

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { setOffsets } from '../../../../src/admin/operations/reset-group.ts';
 import { type Broker, KafkaError, startBroker } from '../../../../src/index.ts';
 import { SeedUndoLog } from '../../../../src/services/test-api/seeds/apply/undo-log.ts';
-import { committed, folderWith, valuesOf, withAdmin } from './harness.ts';
+import { committed, directoryWith, valuesOf, withAdmin } from './harness.ts';
 
 const config = { 'offsets.topic.num.partitions': 1 };
 const seed = { topics: [{ name: 'orders', records: ['a', 'b'] }] };
@@ -18,7 +18,7 @@ async function restarted(
   kind: keyof typeof WORKS,
   { atBreak, later }: Partial<Record<'atBreak' | 'later', (broker: Broker) => unknown>>,
 ) {
-  const dataDir = join(folderWith(), 'data');
+  const dataDir = join(directoryWith(), 'data');
   const first = await startBroker({ config, dataDir, seed });
   onTestFinished(() => first.close());
   onTestFinished(() => void vi.restoreAllMocks());

@@ -1,4 +1,4 @@
-/** Goal: a folder gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
+/** Goal: a directory gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
 import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -12,7 +12,7 @@ import { joinAlone } from '../../../support/joined-group.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
-import { committed, folderWith, seedFile, valuesOf, withAdmin } from './harness.ts';
+import { committed, directoryWith, seedFile, valuesOf, withAdmin } from './harness.ts';
 
 const config = { 'offsets.topic.num.partitions': 1 };
 const SEED = `
@@ -29,8 +29,8 @@ async function started(options: StartBrokerOptions): Promise<Broker> {
   return broker;
 }
 
-test('a restart does not seed twice, also when the topic was emptied; the folder can be removed', async () => {
-  const options = { seed: seedFile(SEED), dataDir: join(folderWith(), 'data') };
+test('a restart does not seed twice, also when the topic was emptied; the directory can be removed', async () => {
+  const options = { seed: seedFile(SEED), dataDir: join(directoryWith(), 'data') };
   const first = await started(options);
   await withAdmin(first, (client) => deleteRecords(client, [{ topic: 'orders', partition: 0, beforeOffset: -1 }]));
   await first.close();
@@ -41,7 +41,7 @@ test('a restart does not seed twice, also when the topic was emptied; the folder
 });
 
 test('a changed seed adds its new topics, names the changed ones, and is what a reseed writes', async () => {
-  const options = { seed: seedFile(SEED), dataDir: folderWith() };
+  const options = { seed: seedFile(SEED), dataDir: directoryWith() };
   await (await started(options)).close();
   writeFileSync(
     options.seed,
@@ -70,9 +70,9 @@ test('an edited seed doubles no record, and is refused where it would mix old an
 });
 
 test('a start goes on where a killed one has stopped', async () => {
-  const dataDir = folderWith();
+  const dataDir = directoryWith();
   await (await started({ dataDir, seed: { topics: [{ name: 'orders', records: ['a'] }] } })).close();
-  // This is the folder after a kill that came after the first record.
+  // This is the directory after a kill that came after the first record.
   const path = join(dataDir, 'ottla-seeds.json');
   const unfinished = { topics: ['orders', 'users'], groups: ['billing'], ends: {} };
   writeFileSync(path, JSON.stringify({ seeds: [{ origin: 'start', source: { text: SEED }, unfinished }], shapes: [] }));
@@ -90,7 +90,7 @@ function warnings(): string[] {
 }
 
 test('a start does not finish a reseed over records that came later; it says so until a reseed', async () => {
-  const options = { seed: seedFile(SEED), dataDir: folderWith() };
+  const options = { seed: seedFile(SEED), dataDir: directoryWith() };
   const first = await started(options);
   await first.produce('orders', ['later']);
   // This is the note of a reseed that was broken off before these records.
@@ -109,9 +109,9 @@ test('a start does not finish a reseed over records that came later; it says so 
   expect(existsSync(note)).toBe(false);
 });
 
-/** A folder as release 0.3.0 has left it, with a schema that it took for Avro. */
-async function folderOf030(source: { text: string; path: string; files: Record<string, string> }): Promise<string> {
-  const dataDir = folderWith();
+/** A directory as release 0.3.0 has left it, with a schema that it took for Avro. */
+async function directoryOf030(source: { text: string; path: string; files: Record<string, string> }): Promise<string> {
+  const dataDir = directoryWith();
   const schemas = [{ subject: 'id', type: 'AVRO', schema: '{"type":"string","format":"uuid"}' }] as const;
   await (await started({ dataDir, seed: { schemas, topics: [{ name: 'orders', records: ['a'] }] } })).close();
   const seeds = [{ origin: 'start', source, written: { topics: ['orders'], groups: [] } }];
@@ -119,11 +119,11 @@ async function folderOf030(source: { text: string; path: string; files: Record<s
   return dataDir;
 }
 
-test('the unchanged seed of a folder of 0.3.0 writes nothing, and its schemas keep their type', async () => {
+test('the unchanged seed of a directory of 0.3.0 writes nothing, and its schemas keep their type', async () => {
   const text = `schemas: [{ subject: id, schema: { type: string, format: uuid } }]
 topics: [{ name: orders, recordsFile: r.jsonl }]`;
   const path = seedFile(text, { 'r.jsonl': '{"value":"a"}\r\n' });
-  const dataDir = await folderOf030({ text, path, files: { 'r.jsonl': '{"value":"a"}\n' } });
+  const dataDir = await directoryOf030({ text, path, files: { 'r.jsonl': '{"value":"a"}\n' } });
   const said = warnings();
   const broker = await started({ dataDir, seed: path });
   expect(await broker.records('orders')).toMatchObject([{ offset: 0, value: 'a' }]);
@@ -133,10 +133,10 @@ topics: [{ name: orders, recordsFile: r.jsonl }]`;
   expect(said).toEqual([]);
 });
 
-test('a folder of 0.3.0 starts with its seed, although that would be refused today', async () => {
+test('a directory of 0.3.0 starts with its seed, although that would be refused today', async () => {
   const text = '{"topics": [{"name": "orders", "records": [True]}]}';
-  const path = join(folderWith({ 'seed.json': text }), 'seed.json');
-  const dataDir = await folderOf030({ text, path, files: {} });
+  const path = join(directoryWith({ 'seed.json': text }), 'seed.json');
+  const dataDir = await directoryOf030({ text, path, files: {} });
   const said = warnings();
   await (await started({ dataDir, seed: path })).close();
   expect(said).toEqual([expect.stringMatching(/^an earlier release has written this seed.*not valid JSON/)]);
@@ -145,7 +145,7 @@ test('a folder of 0.3.0 starts with its seed, although that would be refused tod
 });
 
 test('a wrong seed stops the start, and the mended one is written whole', async () => {
-  const options = { seed: seedFile(SEED.replace('orders: 2', 'orders: 4')), dataDir: folderWith() };
+  const options = { seed: seedFile(SEED.replace('orders: 2', 'orders: 4')), dataDir: directoryWith() };
   const error = await startBroker(options).catch((failure: unknown) => failure);
   expect(error).toBeInstanceOf(KafkaError);
   expect(error).toMatchObject({ errorName: 'INVALID_CONFIG', message: expect.stringContaining('kafka.yaml:6:') });

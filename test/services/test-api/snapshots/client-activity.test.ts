@@ -51,8 +51,8 @@ test('a paused consumer, and one that a test has left, do not use up the timeout
 
 test('a long-lived group for which a return has waited in vain is not waited for again, and a commit by a timer is named', async () => {
   const clock = new ManualClock();
-  const folder = createTempDir();
-  onTestFinished(() => removeTempDir(folder));
+  const directory = createTempDir();
+  onTestFinished(() => removeTempDir(directory));
   const polling = (timeoutMs: number, pauseMs: PollOptions['pauseMs']): PollOptions => ({
     ...{ clock, timeoutMs, pauseMs },
     sleep: async (delayMs) => void clock.advance(delayMs),
@@ -60,7 +60,7 @@ test('a long-lived group for which a return has waited in vain is not waited for
   const notes: string[] = [];
   const visit = {
     warnings: notes,
-    session: { clock, target: { directory: () => folder } },
+    session: { clock, target: { directory: () => directory } },
     client: async () => ({ pollOptions: polling }),
   };
   const secondsFor = async (

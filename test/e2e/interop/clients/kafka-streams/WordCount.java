@@ -13,7 +13,7 @@ import org.apache.kafka.streams.kstream.*;
 /**
  * Counts the words of the topic `lines` with exactly_once_v2: one application in each group protocol, with two instances each.
  * It also writes the lines, and prints `sent WORD` for each acknowledged word and `PROTOCOL WORD COUNT` for each committed count.
- * Arguments: bootstrap servers, a folder for state. Commands on stdin: replace, query, finish, close.
+ * Arguments: bootstrap servers, a directory for state. Commands on stdin: replace, query, finish, close.
  */
 public class WordCount {
   static final List<String> PROTOCOLS = List.of("classic", "streams");
@@ -21,11 +21,11 @@ public class WordCount {
   static final Map<String, KafkaStreams> instances = new ConcurrentHashMap<>();
   static volatile boolean isSending = true;
   static String bootstrap;
-  static String folder;
+  static String directory;
 
   public static void main(String[] args) throws Exception {
     bootstrap = args[0];
-    folder = args[1];
+    directory = args[1];
     Thread.setDefaultUncaughtExceptionHandler((thread, error) -> fail(error));
     for (String protocol : PROTOCOLS) for (int port = 1; port <= 2; port++) start(protocol, port);
     Thread sender = new Thread(WordCount::sendLines);
@@ -35,7 +35,7 @@ public class WordCount {
       String command = commands.nextLine();
       switch (command) {
         case "replace" -> {
-          // The new instance has an empty folder, so it reads its state from the changelog.
+          // The new instance has an empty directory, so it reads its state from the changelog.
           for (String protocol : PROTOCOLS) {
             close(protocol + 1);
             start(protocol, 3);
@@ -69,7 +69,7 @@ public class WordCount {
     config.put("processing.guarantee", "exactly_once_v2");
     config.put("replication.factor", 3);
     config.put("application.server", "localhost:" + port);
-    config.put("state.dir", folder + "/" + protocol + port);
+    config.put("state.dir", directory + "/" + protocol + port);
     config.put("default.key.serde", Serdes.StringSerde.class);
     config.put("default.value.serde", Serdes.StringSerde.class);
     // Without a cache, every word gives one count.

@@ -15,8 +15,8 @@ import fastavro
 from generated_values import GOOGLE_FILES, Avro, Field, fill, protobuf_classes
 from google.protobuf import descriptor_pb2, json_format, text_format
 
-step, folder_name, first_seed, seed_count = sys.argv[1:]
-folder = Path(folder_name)
+step, directory_name, first_seed, seed_count = sys.argv[1:]
+directory = Path(directory_name)
 
 
 @dataclass
@@ -38,12 +38,12 @@ class Case:
 
 
 def write(path: Path, text: str, chance: random.Random) -> Path:
-    """Saves a file for the judges, and a copy as people save it in the folder `saved`."""
+    """Saves a file for the judges, and a copy as people save it in the directory `saved`."""
     encoding, line_end = chance.choice([('utf-8', '\n'), ('utf-8-sig', '\r\n'), ('utf-16', '\r\n')])
     for root, content in [('plain', text.encode()), ('saved', text.replace('\n', line_end).encode(encoding))]:
-        (folder / root / path).parent.mkdir(parents=True, exist_ok=True)
-        (folder / root / path).write_bytes(content)
-    return folder / 'saved' / path
+        (directory / root / path).parent.mkdir(parents=True, exist_ok=True)
+        (directory / root / path).write_bytes(content)
+    return directory / 'saved' / path
 
 
 def exact(value: Any) -> Any:
@@ -123,7 +123,7 @@ def protobuf_case(seed: int, chance: random.Random) -> Case:
     saved = write(path, head + ''.join(parts + [message_text(message, syntax) for message in file.message_type]), chance)
 
     def protoc(action: str, given: bytes) -> bytes:
-        done = subprocess.run(['protoc', f'--{action}={kind.DESCRIPTOR.full_name}', '-I.', str(path)], input=given, capture_output=True, cwd=folder / 'plain', check=False)
+        done = subprocess.run(['protoc', f'--{action}={kind.DESCRIPTOR.full_name}', '-I.', str(path)], input=given, capture_output=True, cwd=directory / 'plain', check=False)
         assert done.returncode == 0, (seed, done.stderr)
         return done.stdout
 
@@ -141,11 +141,11 @@ def protobuf_case(seed: int, chance: random.Random) -> Case:
 seeds = range(int(first_seed), int(first_seed) + int(seed_count))
 cases = [make(seed, random.Random(seed)) for seed in seeds for make in (avro_case, protobuf_case)]
 if step == 'make':
-    (folder / 'cases.json').write_text(json.dumps([
+    (directory / 'cases.json').write_text(json.dumps([
         {'name': case.name, 'file': str(case.file), 'message': case.message, 'texts': [value.text for value in case.values],
          'payloads': [base64.b64encode(value.payload()).decode() for value in case.values]} for case in cases]))
 else:
-    for case, result in zip(cases, json.loads((folder / 'results.json').read_text(encoding='utf-8')), strict=True):
+    for case, result in zip(cases, json.loads((directory / 'results.json').read_text(encoding='utf-8')), strict=True):
         for value, shown, written in zip(case.values, result['shown'], result['written'], strict=True):
             if not value.is_shown(shown):
                 print(f'{case.name}: {value.text} is shown as {shown}')

@@ -31,20 +31,20 @@ export function writeProperties(path: string, properties: Properties): string {
  * Writes ca.pem, and the key and certificate of `node`, `alice` and `bob` as NAME.pem. The one in stranger.pem names alice, too,
  * and comes from the authority in other-ca.pem.
  */
-export function writeCertificates(folder: string): void {
+export function writeCertificates(directory: string): void {
   const common = { nowMs: Date.now(), random: systemRandom };
   const authority = createCa({ ...common, subject: 'CN=Test CA' });
   // A Java client shows only a certificate whose issuer has a name that the broker asks for.
   const other = createCa({ ...common, subject: 'CN=Test CA' });
-  writeFileSync(join(folder, 'ca.pem'), authority.certificate);
-  writeFileSync(join(folder, 'other-ca.pem'), other.certificate);
+  writeFileSync(join(directory, 'ca.pem'), authority.certificate);
+  writeFileSync(join(directory, 'other-ca.pem'), other.certificate);
   const write = (file: string, user: string, issuer: CertifiedKey): void => {
     const { key, certificate } = issueCertificate(issuer, {
       ...common,
       subject: `CN=${user},O=Shop`,
       hosts: ['localhost'],
     });
-    writeFileSync(join(folder, `${file}.pem`), key + certificate);
+    writeFileSync(join(directory, `${file}.pem`), key + certificate);
   };
   for (const user of ['node', 'alice', 'bob']) write(user, user, authority);
   write('stranger', 'alice', other);

@@ -100,22 +100,22 @@ class Generator {
     return lines.map((line) => `\n${indent}${line}`).join('');
   }
 
-  #envFileEntry(folder: string): string {
+  #envFileEntry(directory: string): string {
     const name = `${this.#random.int(1000)}.env`;
     if (this.#isMistake()) return `missing-${name}`;
     if (this.#chance(0.15))
       return `{ path: missing-${name}, required: ${this.#pick(['false', '"${NEEDED:-false}"'])} }`;
     const isRaw = this.#chance(0.25);
-    this.#files[folder + name] = this.#envFile(SETTINGS, isRaw);
+    this.#files[directory + name] = this.#envFile(SETTINGS, isRaw);
     return isRaw ? `{ path: ${name}, format: raw }` : this.#pick([name, `./${name}`, `{ path: ${name} }`]);
   }
 
-  #service(name: string, before: readonly string[], folder: string, isBase: boolean): string {
+  #service(name: string, before: readonly string[], directory: string, isBase: boolean): string {
     const list = (items: readonly string[]): string => `[${items.join(this.#pick([', ', ', ', ',\n    ']))}]`;
     const [other] = this.#subset(before, 1);
     const keys: Record<string, () => string | undefined> = {
       environment: () => this.#environment('      '),
-      env_file: () => list(this.#some(2, () => this.#envFileEntry(folder))),
+      env_file: () => list(this.#some(2, () => this.#envFileEntry(directory))),
       ports: () =>
         list(this.#isMistake() ? [this.#pick(words('"70000:1" "a:1" "1-2:3-5" "x:1:1"'))] : this.#subset(PORTS, 3)),
       volumes: () => list(this.#isMistake() ? ['undefined:/u'] : this.#subset(MOUNTS, 3)),
@@ -135,22 +135,22 @@ class Generator {
       return value === undefined ? [] : [`${key}: ${tag}${value}`];
     });
     if (isBase || this.#chance(0.2)) lines.push(`image: ${this.#pick(['apache/kafka', '"app:${VC:+x}1"'])}`);
-    if (this.#chance(0.3)) lines.push(...this.#extension(before, folder));
+    if (this.#chance(0.3)) lines.push(...this.#extension(before, directory));
     if (this.#isMistake()) lines.push(this.#pick(KEY_MISTAKES));
     return `  ${name}:\n${[...lines, 'restart: "no"'].map((line) => `    ${line}\n`).join('')}`;
   }
 
-  #extension(before: readonly string[], folder: string): string[] {
+  #extension(before: readonly string[], directory: string): string[] {
     if (before.length > 0 && this.#chance(0.6)) return [`extends: ${this.#pick(before)}`];
-    if (folder.length > 8) return [];
-    const inner = `${folder}s${this.#random.int(1000)}/`;
+    if (directory.length > 8) return [];
+    const inner = `${directory}s${this.#random.int(1000)}/`;
     this.#files[`${inner}base.yml`] = this.#document(['base'], inner, true);
-    return [`extends: { file: ${inner.slice(folder.length)}base.yml, service: base }`];
+    return [`extends: { file: ${inner.slice(directory.length)}base.yml, service: base }`];
   }
 
-  #document(names: readonly string[], folder: string, isBase: boolean): string {
+  #document(names: readonly string[], directory: string, isBase: boolean): string {
     const anchors = ['one', 'two'].map((name) => `x-${name}: &${name}\n  ${this.#pick(SETTINGS)}: ${name}\n`);
-    const services = names.map((name, i) => this.#service(name, names.slice(0, i), folder, isBase));
+    const services = names.map((name, i) => this.#service(name, names.slice(0, i), directory, isBase));
     return `${anchors.join('')}services:\n${services.join('')}`;
   }
 

@@ -17,7 +17,7 @@ export interface Project {
   readonly named?: readonly string[];
   readonly envFiles?: readonly string[];
   readonly profiles?: readonly string[];
-  /** The folder in the project where the command runs. */
+  /** The directory in the project where the command runs. */
   readonly cwd?: string;
 }
 
@@ -57,10 +57,10 @@ const sorted = (items: readonly string[]): string[] => [...new Set(items)].sort(
 function viewOfDocker(json: string): unknown {
   const project = JSON.parse(json.replaceAll('$$', '$')) as DockerProject;
   const services = Object.entries(project.services ?? {}).map(([name, service]) => {
-    const files = (section: 'secrets' | 'configs', folder: string) =>
+    const files = (section: 'secrets' | 'configs', directory: string) =>
       (service[section] ?? []).map(({ source, target = source }) => {
         const { file = '', content = '' } = project[section]?.[source] ?? {};
-        return `${file}${content} at ${posix.resolve(folder, target)} true`;
+        return `${file}${content} at ${posix.resolve(directory, target)} true`;
       });
     const volumes = (service.volumes ?? []).map(
       ({ source = '', target, read_only = false }) => `${source} at ${target} ${read_only}`,
@@ -124,13 +124,13 @@ export async function askDocker(args: readonly string[], cwd: string, env: Proje
   return { view: code === 0 ? viewOfDocker(stdout) : undefined, messages: stderr };
 }
 
-export async function judge(project: Project, folder: string): Promise<{ docker: Verdict; ottla: Verdict }> {
+export async function judge(project: Project, directory: string): Promise<{ docker: Verdict; ottla: Verdict }> {
   const { named = [], envFiles = [], profiles = [] } = project;
   for (const [name, content] of Object.entries(project.files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), content);
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), content);
   }
-  const cwd = join(folder, project.cwd ?? '');
+  const cwd = join(directory, project.cwd ?? '');
   const flags = { '-f': named, '--env-file': envFiles, '--profile': profiles };
   const args = Object.entries(flags).flatMap(([flag, values]) => values.flatMap((value) => [flag, value]));
   const docker = await askDocker(args, cwd, project.env);

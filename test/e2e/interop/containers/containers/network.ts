@@ -25,22 +25,25 @@ const HOLD = ['sh', '-c', 'echo ready; exec cat'];
 
 export class Machine {
   readonly #holder: BackgroundProcess;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #others: Machine[] = [];
 
-  private constructor(holder: BackgroundProcess, folder: string) {
+  private constructor(holder: BackgroundProcess, directory: string) {
     this.#holder = holder;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
-  /** A machine with only a loopback address. `folder` takes its files. */
-  static async create(folder: string): Promise<Machine> {
-    return Machine.#ready(new BackgroundProcess('unshare', ['--map-root-user', '--net', '--mount', ...HOLD]), folder);
+  /** A machine with only a loopback address. `directory` takes its files. */
+  static async create(directory: string): Promise<Machine> {
+    return Machine.#ready(
+      new BackgroundProcess('unshare', ['--map-root-user', '--net', '--mount', ...HOLD]),
+      directory,
+    );
   }
 
-  static async #ready(holder: BackgroundProcess, folder: string): Promise<Machine> {
+  static async #ready(holder: BackgroundProcess, directory: string): Promise<Machine> {
     await holder.untilPrinted(/ready/);
-    const machine = new Machine(holder, folder);
+    const machine = new Machine(holder, directory);
     await machine.shell('ip link set lo up');
     await machine.setHosts('127.0.0.1', []);
     return machine;
@@ -52,12 +55,15 @@ export class Machine {
 
   #enter(command: readonly string[]): string[] {
     const namespaces = ['--user', '--net', '--mount', '--preserve-credentials'];
-    return ['--target', String(this.#pid), ...namespaces, `--wd=${this.#folder}`, '--', ...command];
+    return ['--target', String(this.#pid), ...namespaces, `--wd=${this.#directory}`, '--', ...command];
   }
 
-  /** The variables that keep ottla's files in the folder, and curl away from a proxy. */
+  /** The variables that keep ottla's files in the directory, and curl away from a proxy. */
   #options(options: RunOptions): RunOptions {
-    return { ...options, env: { XDG_DATA_HOME: this.#folder, TMPDIR: this.#folder, no_proxy: '*', ...options.env } };
+    return {
+      ...options,
+      env: { XDG_DATA_HOME: this.#directory, TMPDIR: this.#directory, no_proxy: '*', ...options.env },
+    };
   }
 
   run(command: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
@@ -81,14 +87,14 @@ export class Machine {
 
   /** Writes the machine's /etc/hosts, as `extra_hosts` does. */
   async setHosts(address: string, names: readonly string[]): Promise<void> {
-    const path = join(this.#folder, `hosts-${this.#pid}`);
+    const path = join(this.#directory, `hosts-${this.#pid}`);
     writeFileSync(path, `127.0.0.1 localhost\n${names.map((name) => `${address} ${name}\n`).join('')}`);
     await this.output(['mount', '--bind', path, '/etc/hosts']);
   }
 
   /** Adds another machine at the end of the cable `device`, with `gateway` as its router. */
   async #connect(device: string, address: string, gateway: string, hostAddress: string): Promise<Machine> {
-    const other = await Machine.#ready(this.start(['unshare', '--net', '--mount', ...HOLD]), this.#folder);
+    const other = await Machine.#ready(this.start(['unshare', '--net', '--mount', ...HOLD]), this.#directory);
     this.#others.push(other);
     await this.shell(`ip link add ${device} type veth peer name eth0 netns ${other.#pid}; ip link set ${device} up`);
     await other.shell(

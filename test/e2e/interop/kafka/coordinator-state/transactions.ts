@@ -43,7 +43,7 @@ async function write(producer: RawProducer, { name, version }: Plan, value: stri
 /** Changes a log of a stopped broker, and corrects its rows in the checkpoints. */
 function changeLog(dataDir: string, topic: string, partition: number, change: (log: PartitionLog) => void): void {
   const directory = join(dataDir, `${topic}-${partition}`);
-  const log = setUp({ folder: dataDir }).open({}, { directory, topic, partition, hadCleanShutdown: true });
+  const log = setUp({ dataDir: dataDir }).open({}, { directory, topic, partition, hadCleanShutdown: true });
   change(log);
   log.close();
   for (const name of ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint']) {

@@ -58,7 +58,7 @@ export const CLUSTER_CASES: readonly ApiCase[] = [
     unordered: ['resources', 'acls'],
   },
   { apiKey: 31, bodies: ({ isPowerless }) => [{ filters: [filterOf(isPowerless ? {} : STRANGER_ACL)] }] },
-  { apiKey: 34, bodies: () => [{ dirs: [{ path: '/no/such/folder', topics: numbered(['NONE-topic']) }] }] },
+  { apiKey: 34, bodies: () => [{ dirs: [{ path: '/no/such/directory', topics: numbered(['NONE-topic']) }] }] },
   {
     apiKey: 35,
     bodies: () => [{ topics: numbered(['NONE-topic']) }],

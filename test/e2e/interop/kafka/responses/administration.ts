@@ -1,4 +1,4 @@
-/** Requests about configs, loggers, quotas, data folders and the metrics of clients, and the list of APIs itself. */
+/** Requests about configs, loggers, quotas, data directories and the metrics of clients, and the list of APIs itself. */
 
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
@@ -174,7 +174,7 @@ export function administrationAnswers(pair: BrokerPair): void {
     expectSameRecording(pair, async (bootstrap, note) => {
       await createTopic(bootstrap, RUN);
       const described = await sendRawRequest(bootstrap, [35, 5, { topics: [{ topic: RUN, partitions: [0] }] }]);
-      const own = note('the folders', described as DescribeLogDirsResponse).results[0]?.logDir;
+      const own = note('the directories', described as DescribeLogDirsResponse).results[0]?.logDir;
       for (const [i, path] of [own, `${own}/`, '/none', ''].entries()) {
         for (const [name, partitions] of [
           [RUN, [0, 0]],

@@ -53,17 +53,17 @@ export function shippedWorks(files: Files): string[] {
 
 /**
  * Returns what an artifact lacks.
- * @param folder the start of the paths of LICENSE and NOTICE
+ * @param directory the start of the paths of LICENSE and NOTICE
  * @param list the path of LICENSES.txt
  */
-export function missingLicenses(files: Files, folder: string, list = `${folder}LICENSES.txt`): string[] {
+export function missingLicenses(files: Files, directory: string, list = `${directory}LICENSES.txt`): string[] {
   const sections = String(files.get(list)).split(/^[-#]{100}$/m);
   const licensed = sections.flatMap((section) => {
     const [names = '', text = ''] = section.split(/^License: .*$/m);
     return GRANT.test(text.replaceAll(/\s+/g, ' ')) ? names.trim().split('\n') : [];
   });
   return [
-    ...['LICENSE', 'NOTICE'].filter((name) => String(files.get(folder + name)) !== read(name)),
+    ...['LICENSE', 'NOTICE'].filter((name) => String(files.get(directory + name)) !== read(name)),
     ...(files.has(list) ? [] : [list]),
     ...shippedWorks(files).filter((work) => !licensed.some((name) => name.startsWith(work))),
   ];

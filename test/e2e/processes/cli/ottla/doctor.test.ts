@@ -19,13 +19,13 @@ import { type OttlaOptions, ottla } from '../../../../support/ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 import { isolatedInstancesEnv } from '../../../../support/system.ts';
 
-let folder: string;
+let directory: string;
 let env: Record<string, string>;
 beforeAll(() => {
-  folder = createTempDir();
-  env = isolatedInstancesEnv(folder);
+  directory = createTempDir();
+  env = isolatedInstancesEnv(directory);
 });
-afterAll(() => removeTempDir(folder));
+afterAll(() => removeTempDir(directory));
 
 const run = (address: string, argv: readonly string[] = [], options: OttlaOptions = {}) =>
   ottla(['doctor', ...argv], { address, env, columns: 100, ...options });

@@ -1,4 +1,4 @@
-/** Goal: `ottla produce` reads a real file, folder or named pipe, and a silent pipe does not keep it from ending. */
+/** Goal: `ottla produce` reads a real file, directory or named pipe, and a silent pipe does not keep it from ending. */
 import { closeSync, constants, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -30,12 +30,12 @@ describe.skipIf(process.platform === 'win32')('ottla produce', () => {
   const shell = (topic: string, rest: string) =>
     run('bash', ['-c', `"$@" ${rest}`, 'bash', process.execPath, ...argv(topic)], { cwd });
 
-  test('sends every line of a large file, and refuses a folder', async () => {
+  test('sends every line of a large file, and refuses a directory', async () => {
     const lines = Array.from({ length: 3000 }, (_, index) => String(index).padEnd(1000, '.'));
     writeFileSync(join(cwd, 'lines.txt'), lines.join('\n'));
-    mkdirSync(join(cwd, 'folder'));
+    mkdirSync(join(cwd, 'subdir'));
     expect(await shell('lines', '< lines.txt')).toMatchObject({ code: 0, stderr: '' });
-    expect(await shell('lines', '< folder')).toMatchObject({
+    expect(await shell('lines', '< subdir')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('is a directory'),
     });

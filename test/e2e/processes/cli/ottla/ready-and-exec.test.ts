@@ -21,16 +21,16 @@ import {
 import { IS_WINDOWS, isolatedInstancesEnv } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
-let folder: string;
+let directory: string;
 let env: NodeJS.ProcessEnv;
 beforeEach(() => {
-  folder = createTempDir();
-  env = isolatedInstancesEnv(folder);
+  directory = createTempDir();
+  env = isolatedInstancesEnv(directory);
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
-/** The files of ottla. Newer versions of Node keep compiled code in the temporary folder, too. */
-const ours = () => readdirSync(folder).filter((name) => name.startsWith('ottla-'));
+/** The files of ottla. Newer versions of Node keep compiled code in the temporary directory, too. */
+const ours = () => readdirSync(directory).filter((name) => name.startsWith('ottla-'));
 
 describe('ready', () => {
   test('waits for a broker that is starting, and for a topic', async () => {
@@ -128,11 +128,11 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
-  test('removes the folder that a killed one has left', async () => {
+  test('removes the directory that a killed one has left', async () => {
     const killer = [process.execPath, '-e', "process.kill(process.ppid, 'SIGKILL')"];
     const killed = await ottla('ottla', ['exec', '--', ...killer], { env });
     expect(killed.code, killed.stderr).toBe(IS_WINDOWS ? 1 : null);
-    const { pid } = JSON.parse(readFileSync(join(folder, ours()[0] ?? '', 'node-1', 'process.json'), 'utf8'));
+    const { pid } = JSON.parse(readFileSync(join(directory, ours()[0] ?? '', 'node-1', 'process.json'), 'utf8'));
     await until('its broker has stopped', () => identifyProcess(pid) === undefined);
     expect((await ottla('ottla', ['exec', '--', process.execPath, '--version'], { env })).code).toBe(0);
     expect(ours()).toEqual([]);
@@ -157,7 +157,7 @@ describe('exec', () => {
     for (const line of ['echo a b', 'FOO=1']) {
       expect((await ottla('ottla', ['exec', '--', line])).stderr).toContain('No shell reads the command');
     }
-    expect(existsSync(folder)).toBe(true);
+    expect(existsSync(directory)).toBe(true);
   });
 
   test('sets all variables; those for a single broker have the first address', () => {

@@ -19,16 +19,16 @@ import {
 import { IS_WINDOWS, isolatedInstancesEnv, tempDirEnv, withSlashes } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
-function folder(): string {
+function directory(): string {
   const made = createTempDir();
-  folders.push(made);
+  directories.push(made);
   return made;
 }
 
@@ -44,7 +44,7 @@ function start(args: string[], env: NodeJS.ProcessEnv = {}): BackgroundProcess {
 
 describe('the ready message', () => {
   test('is on stdout, printed when the broker serves requests', async () => {
-    const data = folder();
+    const data = directory();
     const broker = start(['--port', '0', '--data-dir', data, '--topic', 'there:2']);
     const [, address] = await broker.untilPrinted(/^ottla: broker 1 ready on (127\.0\.0\.1:\d+) \(data in .*\)$/m);
     const { stdout } = await ottla('kafka-topics', ['--bootstrap-server', address ?? '', '--list']);
@@ -65,7 +65,7 @@ describe('a stop', () => {
   test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
     'by %s is clean: exit code 0, the file of a clean shutdown, no lock file',
     async (signal) => {
-      const data = folder();
+      const data = directory();
       const broker = await serve(['--topic', 'kept:1'], { dataDir: data });
       expect((await broker.stop(signal)).code).toBe(0);
       expect(existsSync(join(data, '.kafka_cleanshutdown'))).toBe(true);
@@ -75,18 +75,18 @@ describe('a stop', () => {
 
   test('of an ephemeral broker removes all its files', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'ottla-parent-'));
-    folders.push(parent);
+    directories.push(parent);
     const broker = await serve(['--topic', 'gone:1'], { env: tempDirEnv(parent) });
     // Newer versions of Node keep compiled code there, too, and on Windows each process has a mark.
     const ours = () => readdirSync(parent).filter((name) => /^ottla-(?!process-)/.test(name));
-    // The data folder, and the file with which tools find the broker.
+    // The data directory, and the file with which tools find the broker.
     expect(ours()).toHaveLength(2);
     await broker.stop();
     expect(ours()).toEqual([]);
   });
 
   test('and a new start keep topics and their records', async () => {
-    const data = folder();
+    const data = directory();
     const first = await serve(['--topic', 'kept:1'], { dataDir: data });
     await ottla('kafka-console-producer', ['--bootstrap-server', first.bootstrap, '--topic', 'kept'], {
       input: 'a\nb\n',
@@ -103,7 +103,7 @@ describe('messages for people', () => {
   test.skipIf(IS_WINDOWS)('the printed commands work without changes, and without an address', async () => {
     // With an ottla on the PATH, the commands would begin with its bare name.
     const path = (process.env['PATH'] ?? '').split(delimiter).filter((entry) => !existsSync(join(entry, 'ottla')));
-    const env = isolatedInstancesEnv(folder());
+    const env = isolatedInstancesEnv(directory());
     const broker = start(['--port', '0', '--ephemeral'], { ...env, PATH: path.join(delimiter) });
     await until('the commands are there', () => broker.stderr.includes('Ctrl-C stops'));
     const [create = '', produce = ''] = broker.stderr.split('\n').filter((line) => line.startsWith('  '));
@@ -197,7 +197,7 @@ describe('messages for people', () => {
   });
 
   test.skipIf(IS_WINDOWS)('--exit-with-parent ends the broker when its parent was killed', async () => {
-    const data = folder();
+    const data = directory();
     const broker = `"${process.execPath}" bin/ottla serve --port 0 --data-dir "${data}" --exit-with-parent --output json`;
     const parent = new BackgroundProcess('sh', ['-c', `${broker} & wait`]);
     const [line] = await parent.untilPrinted(/\{.*\}/);
@@ -209,8 +209,8 @@ describe('messages for people', () => {
 });
 
 test('kafka-server-stop stops all brokers on this machine and waits; without a broker it fails', async () => {
-  const env = isolatedInstancesEnv(folder());
-  const data = folder();
+  const env = isolatedInstancesEnv(directory());
+  const data = directory();
   const broker = start(['--port', '0', '--data-dir', data], env);
   await broker.untilPrinted(/ready on/);
   expect((await ottla('kafka-server-stop.sh', ['--node-id=7'], { env })).code).toBe(1);
@@ -243,8 +243,8 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     await new Promise((resolve) => server.close(resolve));
   });
 
-  test('a folder that is locked by another broker', async () => {
-    const data = folder();
+  test('a directory that is locked by another broker', async () => {
+    const data = directory();
     const broker = await serve([], { dataDir: data });
     const said = await failure(['--port', '0', '--data-dir', data]);
     expect(said).toContain(data);
@@ -253,8 +253,8 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     await broker.stop();
   });
 
-  test('a data folder that is a file, has a corrupt meta.properties, or belongs to another node', async () => {
-    const parent = folder();
+  test('a data directory that is a file, has a corrupt meta.properties, or belongs to another node', async () => {
+    const parent = directory();
     const file = join(parent, 'file');
     writeFileSync(file, '');
     expect(await failure(['--port', '0', '--data-dir', file])).toContain('is not a directory');
@@ -269,8 +269,8 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     );
   });
 
-  test('a data folder without meta.properties, or with a folder of that name', async () => {
-    const data = folder();
+  test('a data directory without meta.properties, or with a directory of that name', async () => {
+    const data = directory();
     await (await serve([], { dataDir: data })).stop();
     rmSync(join(data, 'meta.properties'));
     expect(await failure(['--port', '0', '--data-dir', data])).toMatch(
@@ -283,18 +283,18 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     );
   });
 
-  test.skipIf(process.platform !== 'linux')('a path where the kernel allows no folder', async () => {
+  test.skipIf(process.platform !== 'linux')('a path where the kernel allows no directory', async () => {
     expect(await failure(['--port', '0', '--data-dir', '/proc/none/broker'])).toContain(
       'the data directory /proc/none',
     );
   });
 
-  test('a missing properties file, a folder in its place, no temporary folder, an empty option', async () => {
-    const parent = folder();
+  test('a missing properties file, a directory in its place, no temporary directory, an empty option', async () => {
+    const parent = directory();
     const absent = join(parent, 'absent');
     expect(await failure(['--config', absent])).toBe(`ottla serve: ${absent} does not exist\n`);
     expect(await failure(['--config', parent])).toBe(`ottla serve: ${parent} is a directory, not a file\n`);
-    // Node 22 and newer would create the folder for their own cache.
+    // Node 22 and newer would create the directory for their own cache.
     const env = { ...tempDirEnv(absent), NODE_DISABLE_COMPILE_CACHE: '1' };
     expect(await failure(['--ephemeral', '--port', '0'], env)).toBe(
       `ottla serve: cannot write to the temporary directory: ${absent} does not exist. Set ${IS_WINDOWS ? 'TEMP' : 'TMPDIR'} to a writable directory.\n`,
@@ -312,7 +312,7 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
 });
 
 test("Kafka's own properties file works; an unknown key gets one warning; variables and options override the file", async () => {
-  const parent = folder();
+  const parent = directory();
   const file = join(parent, 'server.properties');
   writeFileSync(
     file,

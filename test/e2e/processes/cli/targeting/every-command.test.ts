@@ -30,7 +30,7 @@ type Spelling = (side: Side) => Naming;
 
 const files = new Map<string, string>();
 const fileOf = (side: Side, kind: 'java' | 'kcat'): string => files.get(`${side} ${kind}`) ?? '';
-/** The machines by the newer of their two brokers, and the folders of settings by their chosen profile. */
+/** The machines by the newer of their two brokers, and the directories of settings by their chosen profile. */
 const machines = new Map<Side, Variables>();
 const settings = new Map<Side | undefined, string | undefined>();
 

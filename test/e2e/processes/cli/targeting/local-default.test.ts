@@ -111,7 +111,7 @@ describe('the default address', () => {
     expect((await defaultAddress({ env })).bootstrapServers).toBe('127.0.0.1:5001');
   });
 
-  test.skipIf(IS_WINDOWS)('ignores a folder that other users can write to', async () => {
+  test.skipIf(IS_WINDOWS)('ignores a directory that other users can write to', async () => {
     registerAnother('1', broker('127.0.0.1:5001'));
     chmodSync(entries(), 0o777);
     expect((await defaultAddress({ env })).bootstrapServers).toBe('localhost:9092');

@@ -13,17 +13,17 @@ import {
 import { IS_WINDOWS, tempDirEnv } from '../../../../support/system.ts';
 
 const OTTLA = join(repository, 'bin/ottla');
-let folder: string;
+let directory: string;
 let env: NodeJS.ProcessEnv;
 let guarded: ServedBroker;
 beforeAll(async () => {
-  folder = createTempDir();
-  env = { ...tempDirEnv(folder), XDG_CONFIG_HOME: folder, XDG_DATA_HOME: folder };
+  directory = createTempDir();
+  env = { ...tempDirEnv(directory), XDG_CONFIG_HOME: directory, XDG_DATA_HOME: directory };
   guarded = await serve(['--name', 'shop', '--user', 'alice:secret', '--topic', 'guarded'], { env });
 });
 afterAll(async () => {
   await guarded.stop();
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 test('the name of a protected local broker brings its credentials', async () => {
@@ -35,7 +35,7 @@ test('the name of a protected local broker brings its credentials', async () => 
 });
 
 test('a command in ottla exec ignores the profiles', async () => {
-  const own = { ...env, XDG_CONFIG_HOME: join(folder, 'chosen') };
+  const own = { ...env, XDG_CONFIG_HOME: join(directory, 'chosen') };
   expect((await ottla('ottla', ['profile', 'use', 'shop'], { env: own })).code).toBe(0);
   const line = ['exec', '--topic', 'private', '--', process.execPath, OTTLA, 'topics', 'delete', 'private'];
   const result = await ottla('ottla', line, { env: { ...own, OTTLA_PROFILE: 'shop' } });

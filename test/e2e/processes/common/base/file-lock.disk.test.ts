@@ -16,17 +16,17 @@ import {
 import { identifyProcess, identifySelf } from '../../../../../src/common/base/system/processes/process-identity.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 const locks: FileLock[] = [];
 afterEach(() => {
   for (const lock of locks.splice(0)) lock.release();
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
 function newPath(): string {
-  const folder = createTempDir();
-  folders.push(folder);
-  return join(folder, '.lock');
+  const directory = createTempDir();
+  directories.push(directory);
+  return join(directory, '.lock');
 }
 
 function lock(path: string, tryLock?: () => boolean): FileLock {

@@ -15,8 +15,8 @@ import { formatMarker } from '../../../../../src/common/base/system/processes/pr
 import { withLauncherLock } from '../../../../../src/local/cluster/processes/launcher-lock.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 const { pid } = process;
 
 test('a process proves itself; an identity without a start proves nothing and rules nothing out', () => {
@@ -34,18 +34,18 @@ test('a process that started after the time of an identity is another one', () =
 });
 
 test('a mark that is missing, or that nobody keeps open, belongs to no process', () => {
-  const path = join(folder, `ottla-process-${crypto.randomUUID()}`);
+  const path = join(directory, `ottla-process-${crypto.randomUUID()}`);
   expect(findProcess({ pid, startedAt: formatMarker(pid, path) })).toBeUndefined();
   writeFileSync(path, '');
   expect(findProcess({ pid, startedAt: formatMarker(pid, path) })).toBeUndefined();
 });
 
 test('the lock of a launcher that is not proven to run does not hold up the next one', async () => {
-  const name = createHash('sha256').update(folder).digest('hex').slice(0, 16);
+  const name = createHash('sha256').update(directory).digest('hex').slice(0, 16);
   const path = writeRuntimeState(process.env, (directory) => join(directory, `${name}.lock`));
   writeFileSync(path, JSON.stringify({ pid, startedAt: '' }));
   let waits = 0;
   const isLocked = async (): Promise<boolean> => existsSync(path);
-  expect(await withLauncherLock(folder, systemClock, () => ++waits > 1, isLocked)).toBe(true);
+  expect(await withLauncherLock(directory, systemClock, () => ++waits > 1, isLocked)).toBe(true);
   expect(existsSync(path)).toBe(false);
 });

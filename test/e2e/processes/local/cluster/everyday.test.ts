@@ -1,6 +1,6 @@
 /**
  * Goal: everyday work with a cluster gives true answers: "ready" is true, old network cuts and old log lines have no
- * effect, a copied folder is independent, and earlier choices can be changed.
+ * effect, a copied directory is independent, and earlier choices can be changed.
  */
 
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,10 +27,10 @@ import {
 import { until } from '../../../../support/wait.ts';
 
 let parent: string;
-let folder: string;
+let clusterDir: string;
 beforeEach(() => {
   parent = createTempDir();
-  folder = join(parent, 'cluster');
+  clusterDir = join(parent, 'cluster');
 });
 afterEach(async () => {
   for (const name of ['cluster', 'other', 'copy', 'moved']) {
@@ -41,7 +41,7 @@ afterEach(async () => {
 
 const verbIn = (directory: string, name: string, ...args: string[]) =>
   ottla('ottla', ['cluster', name, ...args, '--data-dir', directory], { timeoutMs: 90_000 });
-const verb = (name: string, ...args: string[]) => verbIn(folder, name, ...args);
+const verb = (name: string, ...args: string[]) => verbIn(clusterDir, name, ...args);
 
 async function start(...args: string[]): Promise<StartedCluster> {
   const { stdout, stderr, code } = await verb('start', '--detach', '--output', 'json', ...args);
@@ -49,7 +49,7 @@ async function start(...args: string[]): Promise<StartedCluster> {
   return JSON.parse(stdout) as StartedCluster;
 }
 
-async function states(directory = folder): Promise<string[]> {
+async function states(directory = clusterDir): Promise<string[]> {
   const { stdout } = await verbIn(directory, 'status', '--output', 'json');
   return (JSON.parse(stdout) as { nodes: { state: string }[] }).nodes.map(({ state }) => state);
 }
@@ -77,7 +77,7 @@ test('a cluster does not start when another broker has its port, and says so at 
     1,
   ]);
   expect(await states()).toEqual(['stopped']);
-  const foreign = Cluster.open(folder, {
+  const foreign = Cluster.open(clusterDir, {
     fileSystem: nodeFileSystem,
     clock: systemClock,
     random: systemRandom,
@@ -94,7 +94,7 @@ test('all clusters of a user are listed, and a port conflict names the cluster t
   const port = await freePort();
   await run('start', '--detach', '--brokers', '1', '--port', String(port));
   expect((await run('list')).stdout).toBe(`${listed}\n  running, localhost:${port}\n`);
-  const second = await run('start', '--detach', '--port', String(port), '--data-dir', folder);
+  const second = await run('start', '--detach', '--port', String(port), '--data-dir', clusterDir);
   expect([second.code, second.stderr]).toEqual([
     1,
     expect.stringContaining(`in use by cluster "cluster" (data in ${listed}). `),
@@ -105,10 +105,10 @@ test('all clusters of a user are listed, and a port conflict names the cluster t
 test('the error for a node that ends quotes the decisive log line, not older ones', async () => {
   await start('--brokers', '1', '--port', `${await freePort()}`);
   await verb('stop');
-  const path = join(folder, 'node-1', 'node.log');
+  const path = join(clusterDir, 'node-1', 'node.log');
   expect(readFileSync(path, 'utf8')).toMatch(/^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\] ---- node 1 starts ----\n/);
   writeFileSync(path, `${readFileSync(path, 'utf8')}[2020-01-01 00:00:00,000] an old error\n`);
-  writeFileSync(join(folder, 'node-1', 'data', 'meta.properties'), 'version=1\nnode.id=7\ncluster.id=x\n');
+  writeFileSync(join(clusterDir, 'node-1', 'data', 'meta.properties'), 'version=1\nnode.id=7\ncluster.id=x\n');
   const { stderr, code } = await verb('start', '--detach');
   expect([code, stderr]).toEqual([1, expect.stringMatching(/^ottla cluster: node 1 ended: .+\n\(its log: .*\)\n$/)]);
   expect(stderr).not.toContain('an old error');
@@ -157,7 +157,7 @@ test('purge without a terminal needs --yes', async () => {
 
 test.skipIf(!isInstalled('script'))('Ctrl-C at the question of purge removes nothing', async () => {
   await start('--brokers', '1', '--port', `${await freePort()}`);
-  const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'purge', '--data-dir', folder];
+  const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'purge', '--data-dir', clusterDir];
   const terminal = new BackgroundProcess('script', ['-qfec', line.join(' '), '/dev/null'], { env: { TERM: 'xterm' } });
   await terminal.untilPrinted(/\(y\/N\)/);
   // The length of the path decides where the line breaks.
@@ -174,7 +174,7 @@ test.skipIf(!isInstalled('script'))('kill asks for its node on a terminal, and n
     code: 1,
     stderr: expect.stringContaining("missing required argument 'node'"),
   });
-  const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'kill', '--data-dir', folder];
+  const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'kill', '--data-dir', clusterDir];
   const terminal = new BackgroundProcess('script', ['-qfec', line.join(' '), '/dev/null'], { env: { TERM: 'xterm' } });
   await terminal.untilPrinted(/Node to kill:[\s\S]*running/);
   terminal.child.stdin.write('\r');
@@ -223,22 +223,22 @@ test('the web UI can be turned off for a whole cluster, until it is turned on ag
   expect((await fetch(page)).status).toBe(200);
 });
 
-test('a copy of a running cluster’s folder is a separate, stopped cluster; a moved folder still finds its nodes', async () => {
+test('a copy of a running cluster’s directory is a separate, stopped cluster; a moved directory still finds its nodes', async () => {
   await start('--brokers', '1', '--port', `${await freePort()}`);
-  const { pid } = JSON.parse(readFileSync(join(folder, 'node-1', 'process.json'), 'utf8')) as { pid: number };
+  const { pid } = JSON.parse(readFileSync(join(clusterDir, 'node-1', 'process.json'), 'utf8')) as { pid: number };
   const copy = join(parent, 'copy');
-  cpSync(folder, copy, { recursive: true });
+  cpSync(clusterDir, copy, { recursive: true });
   expect(await states(copy)).toEqual(['stopped']);
   expect((await verbIn(copy, 'kill', '1')).stderr).toBe('ottla cluster: node 1 is not running\n');
   expect((await verbIn(copy, 'purge', '--yes')).code).toBe(0);
   expect([identifyProcess(pid) !== undefined, existsSync(copy)]).toEqual([true, false]);
 
   const moved = join(parent, 'moved');
-  renameSync(folder, moved);
+  renameSync(clusterDir, moved);
   expect(await states(moved)).toEqual(['running']);
   await verbIn(moved, 'kill', '1');
   expect((await verbIn(moved, 'start', '--detach')).code).toBe(0);
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(clusterDir, { recursive: true, force: true });
 });
 
 test('a new broker gets the port after the last one, or the next free port', async () => {
@@ -258,14 +258,14 @@ test('the records of a removed broker move to the other brokers', async () => {
   await ottla('kafka-console-producer', at, { input: 'one\ntwo\n' });
   expect((await verb('remove-broker', '1')).stderr).toContain('node 1 is a controller');
   expect((await verb('remove-broker', '2')).stdout).toBe('node 2 removed\n');
-  expect([await states(), existsSync(join(folder, 'node-2'))]).toEqual([['running'], false]);
+  expect([await states(), existsSync(join(clusterDir, 'node-2'))]).toEqual([['running'], false]);
   const read = await ottla('kafka-console-consumer', [...at, '--from-beginning', '--max-messages', '2']);
   expect(read.stdout.split('\n').sort()).toEqual(['', 'one', 'two']);
 });
 
 test('status --watch shows at once that a node was killed, before the cluster has fenced it', async () => {
   await start('--brokers', '2', '--controllers', '1', '--port', `${await freePort()}`);
-  const watch = ['cluster', 'status', '--watch', '--output', 'json', '--data-dir', folder];
+  const watch = ['cluster', 'status', '--watch', '--output', 'json', '--data-dir', clusterDir];
   const watcher = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), ...watch]);
   await watcher.untilPrinted(/"state":"running"/);
   await verb('kill', '1');

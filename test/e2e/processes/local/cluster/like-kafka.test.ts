@@ -72,16 +72,16 @@ test('ottla exec passes it on, and --override wins', async () => {
 });
 
 test('ottla compose up restarts running brokers for it', async () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const port = await freePort();
-  const file = join(folder, 'compose.yaml');
+  const file = join(directory, 'compose.yaml');
   writeFileSync(file, `services:\n  kafka:\n    image: apache/kafka\n    ports: ["${port}:9092"]\n`);
   const compose = async (...args: string[]): Promise<void> => {
-    const all = ['compose', '-f', file, '--data-dir', join(folder, 'data'), ...args];
+    const all = ['compose', '-f', file, '--data-dir', join(directory, 'data'), ...args];
     const { code, stderr } = await ottla('ottla', all, { timeoutMs });
     expect(code, stderr).toBe(0);
   };
-  onTestFinished(() => compose('down', '-v').finally(() => removeTempDir(folder)));
+  onTestFinished(() => compose('down', '-v').finally(() => removeTempDir(directory)));
   const sessionTimeout = async (): Promise<string | undefined> => {
     const { stdout } = await ottla('kafka-configs', ['--bootstrap-server', `localhost:${port}`, ...DESCRIBE_BROKER]);
     return / broker\.session\.timeout\.ms=(\d+)/.exec(stdout)?.[1];

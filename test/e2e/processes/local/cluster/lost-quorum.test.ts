@@ -41,14 +41,14 @@ const environment: ClusterEnvironment = {
 /** Well below the two seconds that a view waits for an election. */
 const SOON_MS = 1000;
 
-let folder: string;
+let rootDir: string;
 let cluster: Cluster;
 let io: TerminalIo;
 let context: ClusterContext;
 beforeEach(async () => {
-  folder = createTempDir();
+  rootDir = createTempDir();
   io = Object.assign(new TerminalIo(), { name: 'ottla cluster' });
-  const directory = join(folder, 'cluster');
+  const directory = join(rootDir, 'cluster');
   cluster = await Cluster.create(directory, { brokers: 1, controllers: 1, port: 0 }, environment);
   context = {
     io,
@@ -62,7 +62,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await cluster.purge();
-  removeTempDir(folder);
+  removeTempDir(rootDir);
 });
 
 const status = (...words: string[]): Promise<number> =>

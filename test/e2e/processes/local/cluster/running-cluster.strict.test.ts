@@ -121,28 +121,28 @@ describe('a cluster of two brokers and a controller', () => {
   });
 });
 
-test('a cluster with its own folder is found there again, and another number of brokers is refused', async () => {
-  const folder = createTempDir();
-  const first = await startCluster({ port: await freePort(), brokers: 1, dataDir: folder, topics: ['kept'] });
+test('a cluster with its own directory is found there again, and another number of brokers is refused', async () => {
+  const directory = createTempDir();
+  const first = await startCluster({ port: await freePort(), brokers: 1, dataDir: directory, topics: ['kept'] });
   await first.close();
-  await expect(startCluster({ brokers: 2, dataDir: folder })).rejects.toThrow('has brokers 1, asked for 2');
-  const second = await startCluster({ brokers: 1, dataDir: folder, topics: ['kept'] });
+  await expect(startCluster({ brokers: 2, dataDir: directory })).rejects.toThrow('has brokers 1, asked for 2');
+  const second = await startCluster({ brokers: 1, dataDir: directory, topics: ['kept'] });
   try {
     expect(second.clusterId).toBe(first.clusterId);
     expect((await partitionOf(second, 'kept')).leader).toBe(1);
   } finally {
     await second.close();
-    removeTempDir(folder);
+    removeTempDir(directory);
   }
 });
 
-test('a second start in the same folder is refused, and the first cluster keeps running', async () => {
-  const folder = createTempDir();
-  const starts = [0, 1].map(() => startCluster({ brokers: 1, dataDir: folder, ephemeral: true }));
+test('a second start in the same directory is refused, and the first cluster keeps running', async () => {
+  const directory = createTempDir();
+  const starts = [0, 1].map(() => startCluster({ brokers: 1, dataDir: directory, ephemeral: true }));
   const [first, second] = await Promise.allSettled(starts);
   if (first?.status !== 'fulfilled') throw first?.reason;
   await using cluster = first.value;
-  expect(second).toMatchObject({ reason: new ClusterError(`the cluster in ${folder} is running already`) });
+  expect(second).toMatchObject({ reason: new ClusterError(`the cluster in ${directory} is running already`) });
   await cluster.produce('orders', ['a']);
   expect(await cluster.waitForRecords('orders', 1, LONG_TIMEOUT)).toMatchObject([{ value: 'a' }]);
 });
@@ -182,19 +182,19 @@ test('an unknown option or property gets a warning, and the cluster starts', asy
 });
 
 test('a topic that cannot be created makes the start fail, and no node is left', async () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const topics = [{ name: 'wide', replicationFactor: 2 }];
-  await expect(startCluster({ brokers: 1, dataDir: folder, ephemeral: true, topics })).rejects.toThrow(
+  await expect(startCluster({ brokers: 1, dataDir: directory, ephemeral: true, topics })).rejects.toThrow(
     /topic wide cannot be created: .*replication factor/,
   );
-  expect(existsSync(folder)).toBe(false);
+  expect(existsSync(directory)).toBe(false);
 });
 
 test('when a test process is killed, its nodes end too', async () => {
-  const folder = createTempDir();
-  const script = join(folder, 'suite.mjs');
+  const directory = createTempDir();
+  const script = join(directory, 'suite.mjs');
   const library = join(import.meta.dirname, '../../../../../dist/index.js');
-  const dataDir = join(folder, 'cluster');
+  const dataDir = join(directory, 'cluster');
   writeFileSync(
     script,
     `import { startCluster } from ${JSON.stringify(pathToFileURL(library))};
@@ -211,5 +211,5 @@ test('when a test process is killed, its nodes end too', async () => {
   expect(identifyProcess(Number(pid))).toBeDefined();
   suite.kill('SIGKILL');
   await until('the node ended', async () => identifyProcess(Number(pid)) === undefined);
-  removeTempDir(folder);
+  removeTempDir(directory);
 });

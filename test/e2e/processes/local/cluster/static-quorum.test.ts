@@ -18,13 +18,13 @@ import { until } from '../../../../support/wait.ts';
 
 const CLUSTER_ID = 'c3RhdGljLXF1b3J1bS1pZA';
 
-let folder: string;
+let directory: string;
 let bootstrap: string;
 let controllers: string;
 const nodes = new Map<number, BackgroundProcess>();
 
 async function startNode(id: number): Promise<void> {
-  const path = join(folder, `${id}.properties`);
+  const path = join(directory, `${id}.properties`);
   const args = ['serve', '--config', path, '--cluster-id', CLUSTER_ID, '--output', 'json'];
   const node = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), ...args]);
   nodes.set(id, node);
@@ -40,14 +40,14 @@ function writeProperties(id: number, listeners: string, quorum: string): void {
     `advertised.listeners=${listeners}`,
     'controller.listener.names=CONTROLLER',
     'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
-    `log.dirs=${join(folder, String(id))}`,
+    `log.dirs=${join(directory, String(id))}`,
     quorum,
   ];
-  writeFileSync(join(folder, `${id}.properties`), `${lines.join('\n')}\n`);
+  writeFileSync(join(directory, `${id}.properties`), `${lines.join('\n')}\n`);
 }
 
 beforeAll(async () => {
-  folder = createTempDir();
+  directory = createTempDir();
   const [port, one, two, three] = [await freePort(), await freePort(), await freePort(), await freePort()];
   bootstrap = `localhost:${port}`;
   controllers = `localhost:${one},localhost:${two}`;
@@ -59,12 +59,12 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const node of nodes.values()) await node.stop('SIGKILL');
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 const tool = (name: string, ...args: string[]) => ottla(name, ['--bootstrap-server', bootstrap, ...args]);
 const addNode3 = () =>
-  tool('kafka-metadata-quorum', '--command-config', join(folder, '3.properties'), 'add-controller');
+  tool('kafka-metadata-quorum', '--command-config', join(directory, '3.properties'), 'add-controller');
 
 async function kraftVersion(): Promise<string | undefined> {
   const { stdout } = await tool('kafka-features', 'describe');

@@ -24,8 +24,8 @@ import { isolatedInstancesEnv } from '../../../../support/system.ts';
 import { TestIo } from '../../../../support/tool-io.ts';
 import { until } from '../../../../support/wait.ts';
 
-const folder = createTempDir();
-const env = isolatedInstancesEnv(folder);
+const directory = createTempDir();
+const env = isolatedInstancesEnv(directory);
 let addresses: string[];
 /** Reads a topic whose only replica is on node 1, from before the death of that node. */
 let reader: ReturnType<typeof start>;
@@ -55,7 +55,7 @@ afterAll(async () => {
   reader.io.interrupt('SIGINT');
   await reader.ended;
   await cluster('purge', '--yes');
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 function start(line: string, variables: Record<string, string> = env, isStdoutShown = true) {
@@ -123,15 +123,15 @@ test('a stopped node is reported in one line', () => {
 });
 
 test('a node is not taken for a web server, although it answers HTTP', async () => {
-  const stranger = { clock: systemClock, env: isolatedInstancesEnv(join(folder, 'other')) };
+  const stranger = { clock: systemClock, env: isolatedInstancesEnv(join(directory, 'other')) };
   expect(await until('an answer', () => detectPortProtocol('localhost', portOf(1), stranger))).toBe('HTTP');
   expect(await detectPortProtocol('localhost', portOf(1), { clock: systemClock, env })).toBeUndefined();
 });
 
-test('the command names the folder of a cluster that is not the default one', async () => {
+test('the command names the directory of a cluster that is not the default one', async () => {
   // Another data home that knows the same nodes.
-  const other = join(folder, 'moved');
-  cpSync(join(folder, 'ottla', 'run'), join(other, 'ottla', 'run'), { recursive: true });
+  const other = join(directory, 'moved');
+  cpSync(join(directory, 'ottla', 'run'), join(other, 'ottla', 'run'), { recursive: true });
   const text = await askNodeOne('topics', { ...env, XDG_DATA_HOME: other, LOCALAPPDATA: other });
   expect(text).toMatch(/ottla cluster start 1 --data-dir \S*cluster"?\n/);
 });

@@ -16,19 +16,19 @@ import {
 import { IS_WINDOWS } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
-let folder: string;
+let directory: string;
 let firstPort: string;
 beforeEach(async () => {
   firstPort = String(await freePort());
-  folder = join(createTempDir(), 'cluster');
+  directory = join(createTempDir(), 'cluster');
 });
 afterEach(async () => {
   await verb('purge', '--yes');
-  removeTempDir(join(folder, '..'));
+  removeTempDir(join(directory, '..'));
 });
 
 const verb = (name: string, ...args: string[]) =>
-  ottla('ottla', ['cluster', name, ...args, '--data-dir', folder], { timeoutMs: 90_000 });
+  ottla('ottla', ['cluster', name, ...args, '--data-dir', directory], { timeoutMs: 90_000 });
 
 /** Runs `start --detach`, which must succeed, and returns its description of the cluster. */
 async function start(...args: string[]): Promise<StartedCluster> {
@@ -38,12 +38,12 @@ async function start(...args: string[]): Promise<StartedCluster> {
 }
 
 function pidOf(id: number): number {
-  return (JSON.parse(readFileSync(join(folder, `node-${id}`, 'process.json'), 'utf8')) as { pid: number }).pid;
+  return (JSON.parse(readFileSync(join(directory, `node-${id}`, 'process.json'), 'utf8')) as { pid: number }).pid;
 }
 
 /** Sets properties for all nodes that start from now on. */
 function setOverrides(overrides: Record<string, string>): void {
-  const path = join(folder, 'cluster.json');
+  const path = join(directory, 'cluster.json');
   const spec = JSON.parse(readFileSync(path, 'utf8')) as object;
   writeFileSync(path, JSON.stringify({ ...spec, overrides }));
 }
@@ -54,12 +54,12 @@ test('a first start that fails says why and leaves nothing, so the next start ma
   const failed = await verb('start', '--detach', '--port', '0', '--brokers', '1', '--override', 'num.partitions=many');
   expect(failed.code).toBe(1);
   expect(failed.stderr).toContain('num.partitions');
-  expect(existsSync(folder)).toBe(false);
+  expect(existsSync(directory)).toBe(false);
   expect((await start('--brokers', '1')).nodes).toHaveLength(1);
 });
 
-test('a folder that cannot be created gives a plain error message', async () => {
-  const file = join(folder, '..', 'file');
+test('a directory that cannot be created gives a plain error message', async () => {
+  const file = join(directory, '..', 'file');
   writeFileSync(file, '');
   const { code, stderr } = await ottla('ottla', ['cluster', 'start', '--data-dir', join(file, 'cluster')]);
   // Windows has the same error for a parent that is missing and one that is a file.
@@ -72,17 +72,17 @@ test('starting twice is harmless, another number of brokers is refused, and a br
   expect((await start()).nodes.map(({ pid }) => pid)).toEqual(first.nodes.map(({ pid }) => pid));
   const other = await verb('start', '--detach', '--brokers', '2');
   expect([other.code, other.stderr]).toEqual([1, expect.stringContaining('has --brokers 1;')]);
-  writeFileSync(join(folder, 'cluster.json'), '{');
+  writeFileSync(join(directory, 'cluster.json'), '{');
   expect((await verb('status')).code).toBe(0);
   // This is no truncated file, so the registry's copy does not replace it.
-  writeFileSync(join(folder, 'cluster.json'), '{}');
+  writeFileSync(join(directory, 'cluster.json'), '{}');
   expect((await verb('status')).stderr).toContain(
     'to delete the cluster and its data: ottla cluster purge --data-dir ',
   );
   const pid = pidOf(1);
   expect(isAlive(pid)).toBe(true);
   expect((await verb('purge', '--yes')).code).toBe(0);
-  expect([isAlive(pid), existsSync(folder)]).toEqual([false, false]);
+  expect([isAlive(pid), existsSync(directory)]).toEqual([false, false]);
 });
 
 test('two starts at the same time make one cluster; if they ask for different sizes, one is refused', async () => {
@@ -98,9 +98,9 @@ test('two starts at the same time make one cluster; if they ask for different si
 });
 
 test('a property that must differ between nodes cannot be set for all', async () => {
-  const { code, stderr } = await verb('start', '--detach', '--port', '0', '--override', `log.dirs=${folder}-logs`);
+  const { code, stderr } = await verb('start', '--detach', '--port', '0', '--override', `log.dirs=${directory}-logs`);
   expect([code, stderr]).toEqual([1, expect.stringContaining('log.dirs differs from node to node')]);
-  expect([existsSync(folder), existsSync(`${folder}-logs`)]).toEqual([false, false]);
+  expect([existsSync(directory), existsSync(`${directory}-logs`)]).toEqual([false, false]);
 });
 
 test('a broker cannot be added to a cluster that does not run', async () => {
@@ -108,13 +108,13 @@ test('a broker cannot be added to a cluster that does not run', async () => {
   expect((await verb('stop')).code).toBe(0);
   const { code, stderr } = await verb('add-broker');
   expect([code, stderr]).toEqual([1, expect.stringContaining('the cluster is not running')]);
-  expect(existsSync(join(folder, 'node-2'))).toBe(false);
+  expect(existsSync(join(directory, 'node-2'))).toBe(false);
 });
 
 test('stop says when the cluster was not running, because the user may mean another one', async () => {
   await start('--brokers', '1');
   expect(await verb('stop')).toEqual({ code: 0, stdout: 'stopped\n', stderr: '' });
-  const stderr = expect.stringContaining(`the cluster in ${folder} was not running`);
+  const stderr = expect.stringContaining(`the cluster in ${directory} was not running`);
   expect(await verb('stop')).toEqual({ code: 0, stdout: 'stopped\n', stderr });
 });
 
@@ -140,11 +140,11 @@ test('start with a node id starts that node', async () => {
 test('a broker that cannot be started is not added', async () => {
   await start('--brokers', '1');
   setOverrides({ 'num.partitions': 'many' });
-  const before = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8'));
+  const before = JSON.parse(readFileSync(join(directory, 'cluster.json'), 'utf8'));
   const failed = await verb('add-broker');
   expect([failed.code, failed.stderr]).toEqual([1, expect.stringContaining('num.partitions')]);
-  expect(JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8'))).toEqual(before);
-  expect(existsSync(join(folder, 'node-2'))).toBe(false);
+  expect(JSON.parse(readFileSync(join(directory, 'cluster.json'), 'utf8'))).toEqual(before);
+  expect(existsSync(join(directory, 'node-2'))).toBe(false);
   setOverrides({});
   expect((await verb('add-broker')).stdout).toMatch(/^node 2 added on localhost:\d+\n$/);
 });
@@ -153,20 +153,20 @@ test('a foreign process that reuses the pid of a dead node is not taken for the 
   await start('--brokers', '1');
   await verb('kill', '1');
   const file = { pid: process.pid, startedAt: '1', isPaused: false };
-  writeFileSync(join(folder, 'node-1', 'process.json'), JSON.stringify(file));
+  writeFileSync(join(directory, 'node-1', 'process.json'), JSON.stringify(file));
   const status = JSON.parse((await verb('status', '--output', 'json')).stdout) as { nodes: { state: string }[] };
   expect(status.nodes.map(({ state }) => state)).toEqual(['stopped']);
   expect((await verb('kill', '1')).stderr).toBe('ottla cluster: node 1 is not running\n');
   expect((await start()).nodes[0]?.pid).toBe(pidOf(1));
 });
 
-// Windows tells no command line, so there the holder of the lock cannot be told from another broker on that folder.
+// Windows tells no command line, so there the holder of the lock cannot be told from another broker on that directory.
 test.skipIf(IS_WINDOWS)(
   'a node whose launcher was killed before it wrote process.json is found by the lock it holds',
   async () => {
     await start('--brokers', '1');
     const pid = pidOf(1);
-    rmSync(join(folder, 'node-1', 'process.json'));
+    rmSync(join(directory, 'node-1', 'process.json'));
     expect((await start()).nodes.map((node) => node.pid)).toEqual([pid]);
     expect((await verb('stop')).code).toBe(0);
     expect(isAlive(pid)).toBe(false);
@@ -176,7 +176,7 @@ test.skipIf(IS_WINDOWS)(
 describe('in the foreground', () => {
   const command = [join(repository, 'bin/ottla'), 'cluster', 'start', '--brokers', '1'];
   const launch = (...args: string[]) =>
-    new BackgroundProcess(process.execPath, [...command, '--port', firstPort, ...args, '--data-dir', folder]);
+    new BackgroundProcess(process.execPath, [...command, '--port', firstPort, ...args, '--data-dir', directory]);
 
   test.skipIf(IS_WINDOWS)(
     'the last log lines of a node that ends are shown, and SIGTERM stops the other nodes',
@@ -224,7 +224,7 @@ describe('in the foreground', () => {
 
   test.skipIf(IS_WINDOWS)('Ctrl-C while nodes are starting leaves nothing behind', async () => {
     const launcher = launch('--controllers', '3');
-    await until('a node runs', () => existsSync(join(folder, 'node-1', 'process.json')));
+    await until('a node runs', () => existsSync(join(directory, 'node-1', 'process.json')));
     const pid = pidOf(1);
     launcher.child.kill('SIGINT');
     await until('it ends', () => launcher.exit !== undefined);
@@ -235,7 +235,7 @@ describe('in the foreground', () => {
 
   // `exec` replaces the shell that `script` starts: dash would handle Ctrl-C itself and exit with 130.
   test.skipIf(!HAS_PTY)('a terminal shows the nodes live; Ctrl-C stops them', async () => {
-    const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
+    const line = ['exec', process.execPath, ...command, '--data-dir', directory].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/LEADS +PID[\s\S]*active controller[\s\S]*Ctrl-C stops the cluster/);
     const pid = pidOf(1);
@@ -246,7 +246,7 @@ describe('in the foreground', () => {
   });
 
   test.skipIf(!HAS_PTY)('closing the terminal stops the nodes', async () => {
-    const line = ['exec', process.execPath, ...command, '--data-dir', folder].join(' ');
+    const line = ['exec', process.execPath, ...command, '--data-dir', directory].join(' ');
     const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], { env: { TERM: 'xterm' } });
     await terminal.untilPrinted(/Ctrl-C stops the cluster/);
     const pid = pidOf(1);

@@ -47,11 +47,11 @@ describe.skipIf(IS_WINDOWS).each([
   ['neither', { ...withoutProc, PATH: root }],
 ])('with %s', (name, variables) => {
   const temporary = join(root, name);
-  const folder = join(temporary, 'cluster');
+  const directory = join(temporary, 'cluster');
   const env = { ...variables, ...isolatedInstancesEnv(temporary) };
-  const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args, '--data-dir', folder], { env });
-  const processFile = join(folder, 'node-1', 'process.json');
-  const cleanMark = join(folder, 'node-1', 'data', '.kafka_cleanshutdown');
+  const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args, '--data-dir', directory], { env });
+  const processFile = join(directory, 'node-1', 'process.json');
+  const cleanMark = join(directory, 'node-1', 'data', '.kafka_cleanshutdown');
   beforeAll(() => void mkdirSync(temporary));
   afterAll(() => cluster('purge', '--yes'));
 
@@ -76,7 +76,7 @@ describe.skipIf(IS_WINDOWS).each([
       home: undefined,
     });
     change(processFile, { startedAt: '', config: undefined });
-    change(join(folder, 'node-1', 'data', '.lock'), { startedAt: '' });
+    change(join(directory, 'node-1', 'data', '.lock'), { startedAt: '' });
     return { pid, noteFile };
   }
 
@@ -94,7 +94,7 @@ describe.skipIf(IS_WINDOWS).each([
     const note = readJson(noteFile);
     const { pid } = bystander.child;
     expect((await cluster('kill', '1')).code).toBe(0);
-    change(join(folder, 'node-1', 'data', '.lock'), { pid });
+    change(join(directory, 'node-1', 'data', '.lock'), { pid });
     for (const verb of ['pause', 'kill']) {
       writeFileSync(processFile, JSON.stringify({ pid, startedAt: '', isPaused: false }));
       expect((await cluster(verb, '1')).stderr).toBe('ottla cluster: node 1 is not running\n');

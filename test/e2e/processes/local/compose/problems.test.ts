@@ -19,27 +19,27 @@ const KAFKA = 'services:\n  kafka:\n    image: apache/kafka\n';
 const APP = `${KAFKA}  app:\n    image: app\n`;
 const USES_A = `${KAFKA}    environment: { KAFKA_A: "\${A-none}" }\n`;
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
-afterEach(() => removeTempDir(folder));
+afterEach(() => removeTempDir(directory));
 
 function write(files: Files): void {
   for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), content);
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), content);
   }
 }
 
 const compose = (...args: string[]) =>
-  runCaptured(composeCommand, ['--data-dir', join(folder, 'data'), ...args], { cwd: folder });
+  runCaptured(composeCommand, ['--data-dir', join(directory, 'data'), ...args], { cwd: directory });
 const lines = (count: number, line: (i: number) => string): string =>
   Array.from({ length: count }, (_, i) => `${line(i)}\n`).join('');
 
 function read(yaml: string | Buffer, others: Files = {}) {
   write({ 'compose.yaml': yaml, ...others });
-  return readComposeFile([join(folder, 'compose.yaml')], nodeFileSystem, {});
+  return readComposeFile([join(directory, 'compose.yaml')], nodeFileSystem, {});
 }
 
 test.each<[string, string, Files?]>([
@@ -153,7 +153,7 @@ test('up names a variable that is not set before the failure that it causes', as
 
 test('a missing --env-file stops the real command, although Node looks at this option, too', async () => {
   write({ 'compose.yaml': USES_A, 'a.env': `A='it\\'s'` });
-  const config = (file: string) => ottla('ottla', ['compose', '--env-file', file, 'config'], { cwd: folder });
+  const config = (file: string) => ottla('ottla', ['compose', '--env-file', file, 'config'], { cwd: directory });
   const [missing, present] = await Promise.all([config('no.env'), config('a.env')]);
   expect([missing.code === 0, missing.stderr]).toEqual([false, expect.stringContaining('no.env')]);
   expect(present.stdout).toContain("KAFKA_A: it's");
@@ -209,7 +209,7 @@ describe('limits', () => {
 
   test('a large file is not read', async () => {
     write({ 'big.yml': '' });
-    truncateSync(join(folder, 'big.yml'), 5 * 1024 * 1024);
+    truncateSync(join(directory, 'big.yml'), 5 * 1024 * 1024);
     expect((await compose('-f', 'big.yml', 'config')).stderr).toContain('big.yml is larger than the limit of 4 MiB');
   });
 
@@ -221,7 +221,7 @@ describe('limits', () => {
     };
     const env = new Proxy({}, { get: () => count(undefined), ownKeys: () => count([]) });
     write({ 'compose.yaml': USES_A, '.env': lines(5000, (i) => `V${i}=x`) });
-    expect(readComposeFile([join(folder, 'compose.yaml')], nodeFileSystem, env).services).toHaveLength(1);
+    expect(readComposeFile([join(directory, 'compose.yaml')], nodeFileSystem, env).services).toHaveLength(1);
     expect(steps).toBeLessThan(50);
   });
 });

@@ -13,22 +13,22 @@ import {
 import { untilMetadataPropagated } from '../../../../support/settled.ts';
 import { until } from '../../../../support/wait.ts';
 
-let folder: string;
+let rootDir: string;
 let port: number;
 beforeEach(async () => {
-  folder = createTempDir();
-  mkdirSync(join(folder, 'shop'));
+  rootDir = createTempDir();
+  mkdirSync(join(rootDir, 'shop'));
   port = await freePort();
 });
 afterEach(async () => {
-  for (const project of existsSync(join(folder, 'data')) ? readdirSync(join(folder, 'data')) : [])
-    await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(folder, 'data', project)]);
-  removeTempDir(folder);
+  for (const project of existsSync(join(rootDir, 'data')) ? readdirSync(join(rootDir, 'data')) : [])
+    await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(rootDir, 'data', project)]);
+  removeTempDir(rootDir);
 });
 
 const composeIn = (project: string, ...args: string[]) =>
-  ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], {
-    cwd: join(folder, project),
+  ottla('ottla', ['compose', '--data-dir', join(rootDir, 'data'), ...args], {
+    cwd: join(rootDir, project),
     timeoutMs: 90_000,
   });
 const compose = (...args: string[]) => composeIn('shop', ...args);
@@ -51,7 +51,7 @@ const partitionsOf = async (topic: string): Promise<string | undefined> => {
 };
 
 function write(path: string, yaml: string): void {
-  writeFileSync(join(folder, path), yaml);
+  writeFileSync(join(rootDir, path), yaml);
 }
 const broker = (name: string, at: number, more = ''): string =>
   `services: { ${name}: { image: apache/kafka, ports: ["${at}:9092"] ${more} } }`;
@@ -117,12 +117,12 @@ test('up lists what it does not do and can be repeated; a changed file keeps the
   expect([await partitionsOf('before'), await partitionsOf('after')]).toEqual(['3', '5']);
 
   expect(await output('down')).toBe('stopped, data removed\n');
-  expect(readdirSync(join(folder, 'data'))).toEqual([]);
+  expect(readdirSync(join(rootDir, 'data'))).toEqual([]);
   expect(await output('down')).toBe('there is nothing to stop\n');
 });
 
-test('two folders of the same name are two projects, unless the user gives a project name', async () => {
-  for (const parent of ['a', 'b']) mkdirSync(join(folder, parent, 'kafka'), { recursive: true });
+test('two directories of the same name are two projects, unless the user gives a project name', async () => {
+  for (const parent of ['a', 'b']) mkdirSync(join(rootDir, parent, 'kafka'), { recursive: true });
   const other = await freePort();
   write('a/kafka/compose.yml', broker('kafka', port));
   write('b/kafka/compose.yml', broker('kafka', other));
@@ -144,14 +144,14 @@ test('two folders of the same name are two projects, unless the user gives a pro
 
 const WITH_VOLUME = ', volumes: ["data:/var/lib/kafka/data"]';
 
-/** Stores a project with the topic `old` in the way of the release 0.1.0: under its name alone, without its folder. */
+/** Stores a project with the topic `old` in the way of the release 0.1.0: under its name alone, without its directory. */
 async function storeUnderPlainName(): Promise<void> {
   write('shop/compose.yml', broker('kafka', port, WITH_VOLUME));
   await output('up', '-d');
   await partitionsOf('old');
   expect(await output('down')).toContain('data of volumes stays in');
-  const [directory = ''] = readdirSync(join(folder, 'data'));
-  renameSync(join(folder, 'data', directory), join(folder, 'data', 'shop'));
+  const [directory = ''] = readdirSync(join(rootDir, 'data'));
+  renameSync(join(rootDir, 'data', directory), join(rootDir, 'data', 'shop'));
   const services = [
     { name: 'kafka', image: 'apache/kafka', environment: {}, ports: [{ host: port, container: 9092 }] },
   ];
@@ -176,7 +176,7 @@ test('data under the plain project name belongs to its file, also after a change
   expect((await compose('up', '-d')).stderr).toContain('the project continues with the data in');
   expect(await topicsAt(port)).toEqual(['old']);
   expect(JSON.parse(await output('--output', 'json', 'ls'))).toMatchObject([{ name: 'store', running: 1 }]);
-  mkdirSync(join(folder, 'other', 'shop'), { recursive: true });
+  mkdirSync(join(rootDir, 'other', 'shop'), { recursive: true });
   write('other/shop/compose.yml', same);
   expect((await composeIn('other/shop', 'down', '-v')).stdout).toBe('there is nothing to stop\n');
 });
@@ -187,14 +187,14 @@ test('up names the data under the plain project name that it does not take', asy
   expect((await compose('up', '-d')).stderr).toMatch(/has data of kafka, .* ottla compose -p shop up\n/);
   expect(await topicsAt(port)).toEqual([]);
   await output('down', '-v');
-  expect(readdirSync(join(folder, 'data'))).toEqual(['shop']);
+  expect(readdirSync(join(rootDir, 'data'))).toEqual(['shop']);
 });
 
 test('-f, --data-dir and --output may follow the subcommand; ps then prints the status of the cluster', async () => {
   write('own.yml', broker('kafka', port, WITH_VOLUME));
   const late = ['-f', 'own.yml', '--data-dir', 'data', '--output', 'json'];
   const json = async (...args: string[]) =>
-    JSON.parse((await ottla('ottla', ['compose', ...args], { cwd: folder })).stdout);
+    JSON.parse((await ottla('ottla', ['compose', ...args], { cwd: rootDir })).stdout);
   expect(await json('ps', ...late)).toEqual({ event: expect.stringContaining('no service of this file was started') });
   const { clusterId } = await json('up', '-d', ...late);
   expect(await json('ps', ...late)).toMatchObject({ clusterId, activeController: 1, nodes: [{ id: 1, port }] });
@@ -203,7 +203,7 @@ test('-f, --data-dir and --output may follow the subcommand; ps then prints the 
   expect(await json('down', '-v', ...late)).toEqual({ event: 'stopped, data removed' });
 });
 
-test('a second file in the folder leaves services alone that it does not name, but may create topics on them', async () => {
+test('a second file in the directory leaves services alone that it does not name, but may create topics on them', async () => {
   write('shop/compose.yml', broker('kafka', port));
   write('shop/app.yml', 'services: { app: { image: app } }');
   const init = 'kafka-topics --bootstrap-server kafka:9092 --create --topic second';
@@ -251,7 +251,7 @@ test('two clusters in one file stay separate', async () => {
   await output('exec', 'west', 'kafka-topics', '--bootstrap-server', 'west:9092', '--create', '--topic', 'of-west');
   expect([await topicsAt(port), await topicsAt(other)]).toEqual([['of-west'], []]);
   expect(await output('down')).toBe('stopped, data removed\n');
-  expect(readdirSync(join(folder, 'data'))).toEqual([]);
+  expect(readdirSync(join(rootDir, 'data'))).toEqual([]);
 });
 
 test('a SASL/PLAIN listener accepts the users in the file and nobody else', async () => {
@@ -267,7 +267,7 @@ test('a SASL/PLAIN listener accepts the users in the file and nobody else', asyn
   const list = async (password: string) => {
     const settings = `sasl.jaas.config=${login} username="alice" password="${password}";`;
     write('client.properties', `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n${settings}\n`);
-    const at = ['--bootstrap-server', `localhost:${port}`, '--command-config', join(folder, 'client.properties')];
+    const at = ['--bootstrap-server', `localhost:${port}`, '--command-config', join(rootDir, 'client.properties')];
     return (await ottla('kafka-topics', [...at, '--list'])).code;
   };
   expect([await list('secret'), await list('wrong')]).toEqual([0, 1]);
@@ -352,7 +352,7 @@ test('down with names removes only those services, also with --remove-orphans', 
   expect(await output('ps')).not.toContain('second');
 });
 
-test('down -v keeps the data of a folder, as Docker does', async () => {
+test('down -v keeps the data of a directory, as Docker does', async () => {
   write('shop/compose.yml', broker('kafka', port, ', volumes: ["./data:/var/lib/kafka/data"]'));
   await output('up', '-d');
   await partitionsOf('kept');
@@ -376,8 +376,8 @@ test('the printed config means the same as a compose file, and configs of topics
 
 test('without -d it shows the output of the brokers, and Ctrl-C stops them', async () => {
   write('shop/compose.yml', broker('kafka', port));
-  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(folder, 'data'), 'up'];
-  const up = new BackgroundProcess(process.execPath, args, { cwd: join(folder, 'shop') });
+  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(rootDir, 'data'), 'up'];
+  const up = new BackgroundProcess(process.execPath, args, { cwd: join(rootDir, 'shop') });
   await until('the broker is ready', () => up.stdout.includes('kafka ready on'));
   up.child.kill('SIGINT');
   await until('it has ended', () => up.exit !== undefined);
@@ -393,18 +393,18 @@ test('a renamed service starts with --remove-orphans; without it, the error name
   expect([code, stderr]).toEqual([
     1,
     expect.stringContaining(
-      `(service kafka of ${join(folder, 'shop')}). Publish another port in the file, or free this port with: ottla stop shop`,
+      `(service kafka of ${join(rootDir, 'shop')}). Publish another port in the file, or free this port with: ottla stop shop`,
     ),
   ]);
   expect(await topicsAt(port)).toEqual([]);
   expect(await output('up', '-d', '--remove-orphans')).toContain(`broker ready on localhost:${port}`);
-  expect(readdirSync(join(folder, 'data'))).toHaveLength(1);
+  expect(readdirSync(join(rootDir, 'data'))).toHaveLength(1);
 });
 
 test('without -d it reports a broker that ends, and ends with the last broker', async () => {
   write('shop/compose.yml', broker('kafka', port));
-  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(folder, 'data'), 'up'];
-  const up = new BackgroundProcess(process.execPath, args, { cwd: join(folder, 'shop') });
+  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(rootDir, 'data'), 'up'];
+  const up = new BackgroundProcess(process.execPath, args, { cwd: join(rootDir, 'shop') });
   await until('the broker is ready', () => up.stdout.includes('kafka ready on'));
   await output('kill', 'kafka');
   await until('it has ended', () => up.exit !== undefined);
@@ -415,7 +415,7 @@ test('without -d it reports a broker that ends, and ends with the last broker', 
 });
 
 test('a project is refused when another project now has its port, and does not take over that project', async () => {
-  mkdirSync(join(folder, 'billing'));
+  mkdirSync(join(rootDir, 'billing'));
   for (const project of ['shop', 'billing'])
     write(`${project}/compose.yml`, broker('kafka', port, ', volumes: ["data:/var/lib/kafka/data"]'));
   await output('up', '-d');
@@ -425,17 +425,17 @@ test('a project is refused when another project now has its port, and does not t
   expect([code, stderr]).toEqual([
     1,
     expect.stringContaining(
-      `(service kafka of ${join(folder, 'billing')}). Publish another port in the file, or free this port with: ottla stop `,
+      `(service kafka of ${join(rootDir, 'billing')}). Publish another port in the file, or free this port with: ottla stop `,
     ),
   ]);
 });
 
 test('a second Ctrl-C kills brokers that do not stop', async () => {
   write('shop/compose.yml', broker('kafka', port));
-  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(folder, 'data'), 'up'];
+  const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(rootDir, 'data'), 'up'];
   write('hang.cjs', "process.on('SIGTERM', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));");
-  const env = { NODE_OPTIONS: `--require ${JSON.stringify(join(folder, 'hang.cjs'))}` };
-  const up = new BackgroundProcess(process.execPath, args, { cwd: join(folder, 'shop'), env });
+  const env = { NODE_OPTIONS: `--require ${JSON.stringify(join(rootDir, 'hang.cjs'))}` };
+  const up = new BackgroundProcess(process.execPath, args, { cwd: join(rootDir, 'shop'), env });
   await until('the broker is ready', () => up.stdout.includes('kafka ready on'));
   up.child.kill('SIGINT');
   await until('it stops', () => up.stderr.includes('stopping'));

@@ -7,25 +7,25 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { createTempDir, freePort, removeTempDir } from '../../../../support/processes.ts';
 
-let folder: string;
+let directory: string;
 let port: number;
 let registryPort: number;
 beforeEach(async () => {
-  folder = createTempDir();
+  directory = createTempDir();
   [port, registryPort] = [await freePort(), await freePort()];
 });
 afterEach(async () => {
   await compose('down', '-v');
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 const compose = (...args: string[]) =>
-  ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+  ottla('ottla', ['compose', '--data-dir', join(directory, 'data'), ...args], { cwd: directory, timeoutMs: 90_000 });
 
 function writeCompose(environment: string): void {
   const registry = `image: confluentinc/cp-schema-registry, ports: ["${registryPort}:8081"], hostname: schemas.shop`;
   writeFileSync(
-    join(folder, 'compose.yaml'),
+    join(directory, 'compose.yaml'),
     `
 services:
   kafka: { image: apache/kafka, container_name: the-kafka, ports: ["${port}:9092"] }
@@ -87,7 +87,7 @@ test('a wrong compatibility level is reported with the reason', async () => {
 
 test('the registry of a broker with SASL requires credentials, and gets its compatibility level', async () => {
   writeFileSync(
-    join(folder, 'compose.yaml'),
+    join(directory, 'compose.yaml'),
     `
 services:
   kafka:

@@ -21,24 +21,24 @@ import { planWithScripts } from '../../../../support/scripts.ts';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
 });
 afterEach(async () => {
-  for (const project of existsSync(join(folder, 'data')) ? readdirSync(join(folder, 'data')) : [])
-    await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(folder, 'data', project)]);
-  removeTempDir(folder);
+  for (const project of existsSync(join(directory, 'data')) ? readdirSync(join(directory, 'data')) : [])
+    await ottla('ottla', ['cluster', 'purge', '--yes', '--data-dir', join(directory, 'data', project)]);
+  removeTempDir(directory);
 });
 
 function write(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), text);
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
   }
 }
 
-/** Plans a broker whose listener OUT is published; its folder `secrets` is mounted where the images look. */
+/** Plans a broker whose listener OUT is published; its directory `secrets` is mounted where the images look. */
 async function plan(protocol: string, variables: Record<string, string>, more: object = {}) {
   const environment = {
     KAFKA_LISTENERS: 'OUT://:9092,IN://:9095,OPEN://:9096',
@@ -48,7 +48,7 @@ async function plan(protocol: string, variables: Record<string, string>, more: o
   const volumes = ['./secrets:/etc/kafka/secrets', './secrets:/bitnami/kafka/config/certs'];
   const kafka = { image: 'apache/kafka', ports: ['9092'], volumes, environment, ...more };
   write({ 'compose.yml': JSON.stringify({ services: { kafka } }) });
-  const planned = await planWithScripts(readComposeFile([join(folder, 'compose.yml')], nodeFileSystem, {}), {
+  const planned = await planWithScripts(readComposeFile([join(directory, 'compose.yml')], nodeFileSystem, {}), {
     random: seededRandom(1),
     existing: [],
     heldPorts: new Set(),
@@ -76,14 +76,14 @@ describe('the plan', () => {
     });
     expect(out).toEqual({
       'ssl.client.auth': 'required',
-      'ssl.keystore.location': join(folder, 'secrets/key.jks'),
+      'ssl.keystore.location': join(directory, 'secrets/key.jks'),
       'ssl.keystore.password': 'pass word',
-      'ssl.truststore.location': join(folder, 'secrets/trust.jks'),
+      'ssl.truststore.location': join(directory, 'secrets/trust.jks'),
     });
     expect(properties['listener.security.protocol.map']).toBe('OUT:SSL,OTTLA:SASL_SSL,CONTROLLER:SASL_SSL');
   });
 
-  test("bitnami's variables give users for all mechanisms, and its folder gives the certificate", async () => {
+  test("bitnami's variables give users for all mechanisms, and its directory gives the certificate", async () => {
     write({ 'secrets/kafka.keystore.key': 'KEY', 'secrets/kafka.keystore.pem': 'CHAIN' });
     const variables = { KAFKA_CLIENT_USERS: 'alice,bob', KAFKA_CLIENT_PASSWORDS: 'a,b', KAFKA_TLS_TYPE: 'PEM' };
     const { out, grants } = await plan('SASL_SSL', variables, { image: 'bitnami/kafka' });
@@ -197,7 +197,7 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
     'compose.yml': JSON.stringify({ services: { kafka1: broker(1), kafka2: broker(2), init, registry } }),
   });
   const compose = (...args: string[]) =>
-    ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+    ottla('ottla', ['compose', '--data-dir', join(directory, 'data'), ...args], { cwd: directory, timeoutMs: 90_000 });
   const up = await compose('up', '-d');
   expect(up.stderr).toBe('');
   expect(up.stdout).toContain(`kafka1 ready on localhost:${port + 1} with SASL_SSL`);
@@ -208,7 +208,7 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   const client = {
     ...trusting,
     'bootstrap.servers': `localhost:${port + 2}`,
-    'ssl.truststore.location': join(folder, 'secrets/ca.pem'),
+    'ssl.truststore.location': join(directory, 'secrets/ca.pem'),
     'ssl.endpoint.identification.algorithm': '',
   };
   const asAdmin = { ...client, ...saslProperties('admin', 'hunter2') };
@@ -219,14 +219,14 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   await expect.poll(async () => (await compose(...asBob)).stdout).toBe('orders\n');
   expect((await compose(...list, 'kafka1:29092')).stdout).toBe('_schemas\nhidden\norders\n');
 
-  const [project = ''] = readdirSync(join(folder, 'data'));
+  const [project = ''] = readdirSync(join(directory, 'data'));
   const status = await ottla('ottla', [
     'cluster',
     'status',
     '--output',
     'json',
     '--data-dir',
-    join(folder, 'data', project),
+    join(directory, 'data', project),
   ]);
   expect(status.stdout).toContain('"problem":null');
   expect(status.stdout).not.toContain('hunter2');
@@ -247,7 +247,7 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
     write({ 'compose.yml': JSON.stringify({ services: { kafka, init } }) });
   };
   const compose = (...args: string[]) =>
-    ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+    ottla('ottla', ['compose', '--data-dir', join(directory, 'data'), ...args], { cwd: directory, timeoutMs: 90_000 });
   const client = (port: number, name: string) => ({
     'bootstrap.servers': `localhost:${port}`,
     'security.protocol': 'SASL_PLAINTEXT',
@@ -329,8 +329,8 @@ test('a registry that is open in the file stays open beside an open listener', {
   const open = { image: 'confluentinc/cp-schema-registry', ports: ['8081'] };
   const closed = { ...open, environment: { SCHEMA_REGISTRY_AUTHENTICATION_METHOD: 'BASIC' } };
   write({ 'compose.yml': JSON.stringify({ services: { kafka, open, closed } }) });
-  const args = ['compose', '--data-dir', join(folder, 'data'), 'up', '-d'];
-  const { stdout } = await ottla('ottla', args, { cwd: folder, timeoutMs: 90_000 });
+  const args = ['compose', '--data-dir', join(directory, 'data'), 'up', '-d'];
+  const { stdout } = await ottla('ottla', args, { cwd: directory, timeoutMs: 90_000 });
   const status = async (line: RegExp) => (await fetch(`${line.exec(stdout)?.[1]}/subjects`)).status;
   expect(await status(/^open ready on (\S+)$/m)).toBe(200);
   expect(await status(/^closed ready on (\S+) with the credentials/m)).toBe(401);
@@ -352,7 +352,7 @@ test('data with authentication is not opened by a lost variable, and a restart n
     ...jaas('user_a="p" user_b="q"'),
   });
   const compose = (...args: string[]) =>
-    ottla('ottla', ['compose', '--data-dir', join(folder, 'data'), ...args], { cwd: folder, timeoutMs: 90_000 });
+    ottla('ottla', ['compose', '--data-dir', join(directory, 'data'), ...args], { cwd: directory, timeoutMs: 90_000 });
   expect((await compose('up', '-d')).code).toBe(0);
   expect(await compose('restart')).toMatchObject({ code: 0, stderr: '' });
   write(jaas('user_a="p"'));
@@ -387,9 +387,9 @@ test('up warns of SHA-1, and fails for a small key without naming the log that i
     return ottla('ottla', [
       'compose',
       '-f',
-      join(folder, 'compose.yml'),
+      join(directory, 'compose.yml'),
       '--data-dir',
-      join(folder, 'data'),
+      join(directory, 'data'),
       'up',
       '-d',
     ]);

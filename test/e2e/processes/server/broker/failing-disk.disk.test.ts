@@ -10,15 +10,15 @@ import { afterEach, expect, test } from 'vitest';
 import { BackgroundProcess, createTempDir, removeTempDir, repository, serve } from '../../../../support/processes.ts';
 import { NEVER_MS, until } from '../../../../support/wait.ts';
 
-const folders: string[] = [];
+const directories: string[] = [];
 const processes: BackgroundProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.splice(0).map((process) => process.stop('SIGKILL')));
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
 /**
- * When the file FAILS exists, each sync in the background fails. Creating the partition folder of the topic `unlucky`
+ * When the file FAILS exists, each sync in the background fails. Creating the partition directory of the topic `unlucky`
  * always fails: the disk has no space for it. Timers of three seconds or more never ring, so a process that waits for a
  * timeout or for its next attempt does not end at all.
  */
@@ -46,14 +46,14 @@ function startCreating(bootstrap: string, topic: string): void {
 
 /** The environment of a process whose disk fails after a call of `fail`. */
 function failingDisk() {
-  const folder = createTempDir();
-  folders.push(folder);
-  const fails = join(folder, 'fails');
-  const preload = join(folder, 'failing-disk.cjs');
+  const directory = createTempDir();
+  directories.push(directory);
+  const fails = join(directory, 'fails');
+  const preload = join(directory, 'failing-disk.cjs');
   writeFileSync(preload, FAILING_DISK.replace('FAILS', JSON.stringify(fails)));
   return {
     env: { NODE_OPTIONS: `--require=${JSON.stringify(preload)}` },
-    dataDir: join(folder, 'data'),
+    dataDir: join(directory, 'data'),
     fail: () => writeFileSync(fails, ''),
   };
 }
@@ -79,10 +79,10 @@ test('a running broker ends when a sync fails', async () => {
   ]);
 });
 
-test('a broker ends at once, even if it would create a partition folder again later', async () => {
+test('a broker ends at once, even if it would create a partition directory again later', async () => {
   const { broker, fail } = await brokerOnFailingDisk();
   startCreating(broker.bootstrap, 'unlucky');
-  await until('the folder was refused', () => /unlucky-0 cannot be opened/.test(broker.process.stderr));
+  await until('the directory was refused', () => /unlucky-0 cannot be opened/.test(broker.process.stderr));
   fail();
   startCreating(broker.bootstrap, 't');
   await until('the broker says that it has failed', () => broker.process.stderr.includes('the broker has failed'));

@@ -111,7 +111,7 @@ describe('three nodes with both roles', () => {
   test('keep their controller while they create the logs of 600 partitions', async () => {
     // The three nodes share one event loop here, so they need longer timeouts.
     const properties = { 'controller.quorum.fetch.timeout.ms': '1000', 'broker.session.timeout.ms': '9000' };
-    const { start, folder } = await plan(THREE_COMBINED.map((node) => ({ ...node, properties })));
+    const { start, directory } = await plan(THREE_COMBINED.map((node) => ({ ...node, properties })));
     const nodes = await Promise.all(THREE_COMBINED.map(({ id }) => start(id)));
     await settle(nodes);
     const connections = await Promise.all(nodes.map((node) => connect(node)));
@@ -130,7 +130,7 @@ describe('three nodes with both roles', () => {
         return partitions.length === 600 && partitions.every(({ isrNodes }) => isrNodes.length === 3);
       });
     }
-    const logsOf = (id: number) => readdirSync(join(folder, String(id))).filter((name) => name.startsWith('many-'));
+    const logsOf = (id: number) => readdirSync(join(directory, String(id))).filter((name) => name.startsWith('many-'));
     await until('every log is there', async () => THREE_COMBINED.every(({ id }) => logsOf(id).length === 600));
     expect((await quorum(connection)).leaderEpoch).toBe(leaderEpoch);
   });

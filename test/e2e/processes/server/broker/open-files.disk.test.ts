@@ -16,13 +16,13 @@ const PARTITIONS = Array.from({ length: 270 }, (_, partition) => partition);
 
 // Windows has no such limit to set.
 test.skipIf(IS_WINDOWS)('270 partitions and 180 clients fit into a hard limit of 256', async () => {
-  const folder = createTempDir();
+  const directory = createTempDir();
   const command = [process.execPath, join(repository, 'bin/ottla'), 'serve', '--output', 'json', '--port', '0'];
-  const options = ['--data-dir', folder, '--topic', `t:${PARTITIONS.length}`];
+  const options = ['--data-dir', directory, '--topic', `t:${PARTITIONS.length}`];
   const broker = new BackgroundProcess('sh', ['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...command, ...options]);
   onTestFinished(async () => {
     await broker.stop('SIGKILL');
-    removeTempDir(folder);
+    removeTempDir(directory);
   });
   const { bootstrapServers } = JSON.parse((await broker.untilPrinted(/\{.*"event":"ready".*\}/))[0]) as ServeReady;
   const producer = await connectTo(bootstrapServers);

@@ -1,5 +1,5 @@
 /**
- * Goal: no record is lost when a small file of the data folder is damaged. The broker either finds the content elsewhere, or
+ * Goal: no record is lost when a small file of the data directory is damaged. The broker either finds the content elsewhere, or
  * its start fails with a message that names the file and the remedy.
  */
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -64,7 +64,7 @@ const SURVIVED: readonly (readonly [file: string, what: string, damage: Damage, 
   ['cleaner-offset-checkpoint', 'garbage', () => Buffer.from('0\n1\nt 0 7'), true],
 ];
 
-/** Writes six records of a topic into a folder and deletes the first one. */
+/** Writes six records of a topic into a directory and deletes the first one. */
 async function fill(dataDir: string): Promise<void> {
   const broker = await start({ dataDir, topics: ['t'] });
   const connection = await connect(broker);
@@ -76,9 +76,9 @@ async function fill(dataDir: string): Promise<void> {
 
 function pathOf(dataDir: string, file: string): string {
   if (file !== CHECKPOINT) return join(dataDir, file);
-  const folder = join(dataDir, dirname(file));
-  const snapshots = readdirSync(folder).filter((name) => name.endsWith('.checkpoint'));
-  return join(folder, snapshots.sort().at(-1) ?? '');
+  const directory = join(dataDir, dirname(file));
+  const snapshots = readdirSync(directory).filter((name) => name.endsWith('.checkpoint'));
+  return join(directory, snapshots.sort().at(-1) ?? '');
 }
 
 function spoil(path: string, damage: Damage): void {

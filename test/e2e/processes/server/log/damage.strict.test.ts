@@ -21,7 +21,7 @@ import { SimulatedFileSystem } from '../../../simulation/simulated-file-system.t
  */
 
 const CONFIG = { ...DEFAULT_LOG_CONFIG, segmentBytes: 2000, indexIntervalBytes: 200, retentionMs: -1 };
-const FOLDER = '/data';
+const DIRECTORY = '/data';
 const EPOCHS = 4;
 const BATCHES = 60;
 /** The number of records that were deleted from the start of the log. */
@@ -146,15 +146,15 @@ let running: LogManager | undefined;
 function start(files: Files) {
   running?.abandon();
   const disk = new SimulatedFileSystem({ clock: new SimulatedClock(), random: seededRandom(1) });
-  disk.makeDirectory(`${FOLDER}/t-0`);
+  disk.makeDirectory(`${DIRECTORY}/t-0`);
   for (const [path, bytes] of files) disk.open(path, 'write').write([bytes], 0);
   const lines: string[] = [];
   const note = (line: string): void => void lines.push(line);
   const manager = LogManager.open({
-    directories: [FOLDER],
+    directories: [DIRECTORY],
     configOf: () => CONFIG,
     environment: {
-      ...setUp({ fileSystem: disk, folder: FOLDER }).environment,
+      ...setUp({ fileSystem: disk, dataDir: DIRECTORY }).environment,
       logger: { info: () => {}, warn: note, error: note },
     },
     verifyTransactions: () => false,
@@ -166,7 +166,7 @@ function start(files: Files) {
 /** Writes a log with several segments, and returns its files and the results of its reads. */
 function original(stop: Stop): { files: Files; expected: ReturnType<typeof answers> } {
   const properties = Buffer.from('directory.id=nKK84nrPS5uyX13XK4QTZg\n');
-  const { disk, manager, log } = start(new Map([[`${FOLDER}/meta.properties`, properties]]));
+  const { disk, manager, log } = start(new Map([[`${DIRECTORY}/meta.properties`, properties]]));
   write(log);
   log.flush();
   manager.checkpoint();
@@ -174,9 +174,9 @@ function original(stop: Stop): { files: Files; expected: ReturnType<typeof answe
   if (stop === 'a kill') manager.abandon();
   else manager.close(1);
   const files = new Map<string, Buffer>();
-  for (const folder of [FOLDER, `${FOLDER}/t-0`]) {
-    for (const name of disk.list(folder)) {
-      const path = `${folder}/${name}`;
+  for (const directory of [DIRECTORY, `${DIRECTORY}/t-0`]) {
+    for (const name of disk.list(directory)) {
+      const path = `${directory}/${name}`;
       if (name !== '.lock' && !disk.isDirectory(path)) files.set(path, disk.readFile(path));
     }
   }
@@ -195,7 +195,7 @@ function offsetsIn(bytes: Buffer, from: number, to: number): Set<number> {
 
 describe.each<Stop>(['a clean stop', 'a kill'])('after %s', (stop) => {
   const { files, expected } = original(stop);
-  const ofLog = [...files.keys()].filter((path) => path.startsWith(`${FOLDER}/t-0/`));
+  const ofLog = [...files.keys()].filter((path) => path.startsWith(`${DIRECTORY}/t-0/`));
   const logs = ofLog.filter((path) => path.endsWith('.log'));
   const others = ofLog.filter((path) => !path.endsWith('.log') && !path.endsWith('partition.metadata'));
   const checkpoints = [...files.keys()].filter((path) => /checkpoint$/.test(path) && !ofLog.includes(path));
@@ -316,7 +316,7 @@ describe('a damaged log', () => {
     manager.close(2);
     running = undefined;
     const again = LogManager.open({
-      directories: [FOLDER],
+      directories: [DIRECTORY],
       configOf: () => CONFIG,
       environment: setUp({ fileSystem: disk }).environment,
     });

@@ -18,8 +18,8 @@ import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 const { scenarios }: { scenarios: { name: string; brokers?: number; steps: Fields[] }[] } = JSON.parse(
   readFileSync(new URL('../../../../services/test-api/scenarios.json', import.meta.url), 'utf8'),
 );
-const folder = createTempDir();
-afterAll(() => removeTempDir(folder));
+const directory = createTempDir();
+afterAll(() => removeTempDir(directory));
 let runCount = 0;
 
 /** The steps of a Kafka client. */
@@ -84,7 +84,7 @@ describe.each([
     afterAll(() => steered.close());
 
     test.each(scenarios.filter((scenario) => (scenario.brokers ?? 1) <= brokers))('$name', ({ steps }) =>
-      play(steps, frontOf(steered, folder), steered, frontOf !== commandLine),
+      play(steps, frontOf(steered, directory), steered, frontOf !== commandLine),
     );
   });
 });

@@ -67,7 +67,7 @@ describe('on one broker', () => {
     );
   });
 
-  test('a person who names a wrong folder is told the folders of the broker', async () => {
+  test('a person who names a wrong directory is told the directories of the broker', async () => {
     const argv = ['--execute', '--reassignment-json-file', planFile({ ...on(0, 1), log_dirs: ['/elsewhere'] })];
     expect((await bench.run(tool, argv, { terminal: true })).stderr).toContain(
       `orders-0 cannot move to /elsewhere on broker 1: the log directories of that broker are ${bench.broker.dataDir}`,

@@ -16,22 +16,25 @@ import {
 } from '../../../../../support/processes.ts';
 import { runCaptured } from '../../../../../support/tool-io.ts';
 
-let folder: string;
+let directory: string;
 let env: NodeJS.ProcessEnv;
 let port: number;
 beforeEach(async () => {
-  folder = createTempDir();
-  env = { ...process.env, XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder, LOG_DIR: undefined };
+  directory = createTempDir();
+  env = { ...process.env, XDG_DATA_HOME: directory, LOCALAPPDATA: directory, TMPDIR: directory, LOG_DIR: undefined };
   port = await freePort();
 });
 afterEach(async () => {
   await runCaptured(stop, [], { env });
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 function properties(...more: string[]): string {
-  const path = join(folder, 'server.properties');
-  const lines = [`listeners=PLAINTEXT://127.0.0.1:${port}`, `log.dirs=${join(folder, 'data').replaceAll('\\', '/')}`];
+  const path = join(directory, 'server.properties');
+  const lines = [
+    `listeners=PLAINTEXT://127.0.0.1:${port}`,
+    `log.dirs=${join(directory, 'data').replaceAll('\\', '/')}`,
+  ];
   writeFileSync(path, [...lines, ...more].join('\n'));
   return path;
 }
@@ -54,11 +57,11 @@ test('a failed start shows its cause before the warnings, also in the foreground
   const file = properties('no.such.property=1', 'num.partitions=many');
   const failure = /^kafka-server-start: [^\n]*num\.partitions.*no\.such\.property/s;
   const daemon = await runCaptured(start, ['-daemon', file], {
-    env: { ...env, LOG_DIR: join(folder, 'logs') },
-    cwd: folder,
+    env: { ...env, LOG_DIR: join(directory, 'logs') },
+    cwd: directory,
   });
   expect(daemon).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(failure) });
-  expect(daemon.stderr).toContain(join(folder, 'logs', 'kafkaServer.out'));
+  expect(daemon.stderr).toContain(join(directory, 'logs', 'kafkaServer.out'));
   expect(logOf(daemon.stderr)).toContain('num.partitions');
   expect((await runCaptured(start, [file], { env, terminal: true })).stderr).toMatch(failure);
 });
@@ -82,18 +85,18 @@ const STARTED = /^\[[^\]]+\] INFO \[KafkaRaftServer nodeId=1\] Kafka Server star
 
 function startInForeground(...args: string[]): BackgroundProcess {
   const script = join(repository, 'bin/kafka-server-start.sh');
-  return new BackgroundProcess(process.execPath, [script, ...args], { env, cwd: folder });
+  return new BackgroundProcess(process.execPath, [script, ...args], { env, cwd: directory });
 }
 
 test('in LOG_DIR, server.log gets every start, and kafkaServer.out has the last start with -daemon', async () => {
   env['LOG_DIR'] = 'var/log';
-  const starts = (name: string) => readFileSync(join(folder, 'var/log', name), 'utf8').match(STARTED)?.length;
+  const starts = (name: string) => readFileSync(join(directory, 'var/log', name), 'utf8').match(STARTED)?.length;
   const foreground = startInForeground(properties());
   await foreground.untilPrinted(/Kafka Server started/);
-  expect([readdirSync(join(folder, 'var/log')), starts('server.log')]).toEqual([['server.log'], 1]);
+  expect([readdirSync(join(directory, 'var/log')), starts('server.log')]).toEqual([['server.log'], 1]);
   await foreground.stop();
   for (const count of [2, 3]) {
-    const { stderr } = await ottla('kafka-server-start.sh', ['-daemon', properties()], { env, cwd: folder });
+    const { stderr } = await ottla('kafka-server-start.sh', ['-daemon', properties()], { env, cwd: directory });
     expect([starts('server.log'), starts('kafkaServer.out')], stderr).toEqual([count, 1]);
     await runCaptured(stop, [], { env });
   }
@@ -108,13 +111,16 @@ test('with --output json, stdout stays JSON', async () => {
 
 test('kafka-server-stop FILE stops only the node of that file, under any spelling of its path', async () => {
   for (const id of [1, 2, 3])
-    writeFileSync(join(folder, `${id}.conf`), `node.id=${id}\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs=data-${id}`);
-  symlinkSync(folder, join(folder, 'link'), 'junction');
+    writeFileSync(
+      join(directory, `${id}.conf`),
+      `node.id=${id}\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs=data-${id}`,
+    );
+  symlinkSync(directory, join(directory, 'link'), 'junction');
   await startInForeground('1.conf').untilPrinted(/Kafka Server started/);
   for (const file of ['link/2.conf', '3.conf'])
-    await ottla('kafka-server-start', ['-daemon', file], { env, cwd: folder });
+    await ottla('kafka-server-start', ['-daemon', file], { env, cwd: directory });
   const stopWith = async (...args: string[]) => {
-    const { code } = await runCaptured(stop, args, { env, cwd: folder });
+    const { code } = await runCaptured(stop, args, { env, cwd: directory });
     return [
       code,
       runningNodes(env)
@@ -127,9 +133,9 @@ test('kafka-server-stop FILE stops only the node of that file, under any spellin
     stdout: 'No kafka server to stop\n',
     stderr: expect.stringContaining('1.conf'),
   });
-  expect(await stopWith(join(folder, 'link/1.conf'))).toEqual([0, [2, 3]]);
+  expect(await stopWith(join(directory, 'link/1.conf'))).toEqual([0, [2, 3]]);
   expect(await stopWith('1.conf')).toEqual([1, [2, 3]]);
   expect(await stopWith('-daemon', './2.conf')).toEqual([0, [3]]);
-  rmSync(join(folder, '3.conf'));
+  rmSync(join(directory, '3.conf'));
   expect(await stopWith('3.conf')).toEqual([0, []]);
 });

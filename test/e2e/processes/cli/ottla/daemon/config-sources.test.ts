@@ -74,7 +74,7 @@ const SECRETS = { KAFKA_API_SECRET: 'of-an-application', KAFKA_SSL_KEY_PASSWORD:
 
 /** Returns stderr. */
 async function succeeds(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<string> {
-  const { code, stderr } = await ottla('ottla', words, { env: { ...user.env, ...variables }, cwd: user.folder });
+  const { code, stderr } = await ottla('ottla', words, { env: { ...user.env, ...variables }, cwd: user.directory });
   expect(code, stderr).toBe(0);
   for (const secret of Object.values(SECRETS)) expect(stderr).not.toContain(secret);
   return stderr;
@@ -86,7 +86,7 @@ async function brokerConfigs(): Promise<Record<string, string | undefined>> {
 }
 
 const filesWith = (text: string): string[] =>
-  readdirSync(user.folder, { recursive: true, withFileTypes: true })
+  readdirSync(user.directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && /\.(?:json|properties)$|(?:shop|node)\.log$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
     .filter((path) => readFileSync(path, 'utf8').includes(text));
@@ -167,7 +167,7 @@ test.for(KINDS.slice(0, 2))('a later --override replaces the remembered variable
 
 test.for(KINDS.slice(1))('the failed first start of a $kind names its variable, and no log', async ({ create }) => {
   const env = { ...user.env, KAFKA_NUM_PARTITIONS: 'x' };
-  const { code, stderr } = await ottla('ottla', await create(() => []), { env, cwd: user.folder });
+  const { code, stderr } = await ottla('ottla', await create(() => []), { env, cwd: user.directory });
   expect([code, stderr]).toEqual([1, expect.stringContaining('comes from the variable KAFKA_NUM_PARTITIONS')]);
   expect(stderr).not.toContain('node.log');
 });

@@ -39,7 +39,7 @@ test('starts at once give one broker for each name, and a name brings back its a
   expect(described.stdout).toMatch(/Topic: later\t.*PartitionCount: 7/);
 });
 
-test('starts at once that claim one name for two folders give one broker', async () => {
+test('starts at once that claim one name for two directories give one broker', async () => {
   const starts = ['shop', 'Shop'].map((name, i) => user.spawn(['serve', '-d', '--name', name, '--data-dir', `in${i}`]));
   expect((await Promise.all(starts)).map(({ code }) => code).sort()).toEqual([0, 1]);
   expect(await user.rows()).toHaveLength(1);
@@ -134,7 +134,7 @@ test('an ephemeral broker is known by its port, and leaves nothing behind', asyn
 
 test('a broker in the foreground has a log and can be stopped, and its secrets are not kept', async () => {
   const line = ['serve', '--data-dir', 'own', '--port', '0', '--override', 'ssl.key.password=sesame'];
-  const place = { env: user.env, cwd: user.folder };
+  const place = { env: user.env, cwd: user.directory };
   const broker = new BackgroundProcess(process.execPath, [join(repository, 'bin', 'ottla'), ...line], place);
   await broker.untilPrinted(/ready on/);
   expect((await user.run('logs')).stdout).toMatch(/---- the broker starts ----\nottla: broker 1 ready on/);
@@ -163,7 +163,7 @@ test.each(['../x', 'a/b', 'a\\b', '.', '..', '-x', 'a b', 'x.', 'x\n', 'x'.repea
       1,
       expect.stringMatching(/^ottla serve: .*(invalid broker name|is reserved).*\n$/),
     ]);
-    expect(readdirSync(user.folder)).toEqual([]);
+    expect(readdirSync(user.directory)).toEqual([]);
   },
 );
 

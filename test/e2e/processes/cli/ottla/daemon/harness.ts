@@ -24,9 +24,9 @@ interface Row {
 
 const inProcess = ottlaWith({ calledAs: 'ottla', columns: 100 });
 
-/** A user with an empty home folder for each test. All that still runs at the end of a test is stopped. */
+/** A user with an empty home directory for each test. All that still runs at the end of a test is stopped. */
 export class User {
-  folder = '';
+  directory = '';
   env: NodeJS.ProcessEnv = {};
   readonly #ottla: typeof ottla;
 
@@ -34,38 +34,44 @@ export class User {
   constructor(runCommand = ottla) {
     this.#ottla = runCommand;
     beforeEach(() => {
-      const folder = createTempDir();
-      this.folder = folder;
-      this.env = { ...process.env, XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder, LOG_DIR: undefined };
+      const directory = createTempDir();
+      this.directory = directory;
+      this.env = {
+        ...process.env,
+        XDG_DATA_HOME: directory,
+        LOCALAPPDATA: directory,
+        TMPDIR: directory,
+        LOG_DIR: undefined,
+      };
     });
     afterEach(async () => {
       const names = (await this.rows()).map(({ name }) => name);
       if (names.length > 0) await this.run('stop', ...names);
-      removeTempDir(this.folder);
+      removeTempDir(this.directory);
     });
   }
 
   path(...parts: string[]): string {
-    return join(this.folder, ...parts);
+    return join(this.directory, ...parts);
   }
 
   /** Runs a command in the test's process, which is quicker. */
   run(...words: string[]) {
-    return inProcess(['ottla', ...words], { env: this.env, cwd: this.folder });
+    return inProcess(['ottla', ...words], { env: this.env, cwd: this.directory });
   }
 
   runAtTerminal(...words: string[]) {
-    return inProcess(['ottla', ...words], { env: this.env, cwd: this.folder, terminal: true, columns: 80 });
+    return inProcess(['ottla', ...words], { env: this.env, cwd: this.directory, terminal: true, columns: 80 });
   }
 
   /** Starts a command that runs until it is stopped. */
   start(words: readonly string[]): BackgroundProcess {
     const args = [join(repository, 'bin', 'ottla'), ...words];
-    return new BackgroundProcess(process.execPath, args, { env: this.env, cwd: this.folder });
+    return new BackgroundProcess(process.execPath, args, { env: this.env, cwd: this.directory });
   }
 
   spawn(words: readonly string[], input = '', tool = 'ottla'): Promise<ProcessResult> {
-    return this.#ottla(tool, words, { env: this.env, cwd: this.folder, input });
+    return this.#ottla(tool, words, { env: this.env, cwd: this.directory, input });
   }
 
   /** Starts a broker in the background, and returns its ready line. */

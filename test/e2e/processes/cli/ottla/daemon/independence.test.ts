@@ -12,7 +12,7 @@ const user = new User();
 const bash = (script: string) =>
   run('bash', ['--norc', '-c', `PATH="$0:$PATH"; set -e; ${script}`, join(repository, 'bin')], {
     env: user.env,
-    cwd: user.folder,
+    cwd: user.directory,
   });
 async function succeeds(script: string): Promise<string> {
   const { code, stdout, stderr } = await bash(script);

@@ -22,9 +22,9 @@ const states = async (): Promise<string[]> => (await user.rows()).map(({ name, s
 const completed = async (...words: string[]): Promise<string[]> =>
   (await user.run('completion', 'candidates', 'ottla', ...words, '')).stdout.match(/^\S+/gm) ?? [];
 
-async function composeFile(folder: string): Promise<string> {
-  mkdirSync(user.path(folder), { recursive: true });
-  const path = user.path(folder, 'compose.yaml');
+async function composeFile(directory: string): Promise<string> {
+  mkdirSync(user.path(directory), { recursive: true });
+  const path = user.path(directory, 'compose.yaml');
   writeFileSync(path, `services: {kafka: {image: apache/kafka, ports: ["${await freePort()}:9092"]}}`);
   return path;
 }
@@ -83,16 +83,16 @@ test.each(['stop', 'logs', 'purge'])('%s answers a wrong name in JSON, too', asy
 });
 
 test('two projects with one name keep their names', async () => {
-  for (const folder of ['b', 'a'])
-    await user.run('compose', '-f', await composeFile(join(folder, 'app')), 'up', '--no-start');
+  for (const directory of ['b', 'a'])
+    await user.run('compose', '-f', await composeFile(join(directory, 'app')), 'up', '--no-start');
   const [first, second] = await user.rows();
   expect([first?.name, second?.name]).toEqual(['app', expect.stringMatching(/^app-\w{4}$/)]);
   await user.run('purge', 'app', '--yes');
   expect(await user.rows()).toEqual([second]);
 });
 
-test('purge leaves the files of the user, links with their targets, and a folder that another Kafka has taken over', async () => {
-  for (const folder of ['real', 'precious']) mkdirSync(user.path(folder));
+test('purge leaves the files of the user, links with their targets, and a directory that another Kafka has taken over', async () => {
+  for (const directory of ['real', 'precious']) mkdirSync(user.path(directory));
   symlinkSync(user.path('real'), user.path('link'), 'junction');
   writeFileSync(user.path('precious', 'partition.metadata'), 'mine');
   await user.detach('--name', 'shop', '--override', 'log.dirs=link,second,third');
@@ -107,7 +107,7 @@ test('purge leaves the files of the user, links with their targets, and a folder
   writeFileSync(user.path('third', 'meta.properties'), 'cluster.id=MkU3OEVBNTcwNTJENDM2Qg');
   const { keptFiles } = JSON.parse((await user.run('purge', 'shop', '--yes', '--output', 'json')).stdout);
   expect(keptFiles).toEqual([user.path('second', 'notes.txt'), user.path('link', 'orders-0')]);
-  const left = ['real', 'precious', 'second'].map((folder) => readdirSync(user.path(folder)));
+  const left = ['real', 'precious', 'second'].map((directory) => readdirSync(user.path(directory)));
   expect(left).toEqual([['orders-0'], ['partition.metadata'], ['notes.txt']]);
   expect(existsSync(user.path('third', 'meta.properties'))).toBe(true);
 });

@@ -25,24 +25,26 @@ import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../..
 import { until } from '../../../../../support/wait.ts';
 
 const TOTAL_BYTES = 4_000_000;
-let folder: string;
+let directory: string;
 /** The bytes that other programs have on the disk. */
 let otherBytes: number;
 let broker: BrokerServer;
 let connection: KafkaConnection;
 let lines: string[];
 beforeEach(() => {
-  folder = createTempDir();
+  directory = createTempDir();
   otherBytes = 0;
   lines = [];
 });
 afterEach(async () => {
   await stop();
-  removeTempDir(folder);
+  removeTempDir(directory);
 });
 
 function usableBytes(): number {
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => statSync(join(folder, name)));
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((name) =>
+    statSync(join(directory, name)),
+  );
   return files.reduce(
     (left, file) => left - (file.isFile() ? Math.min(file.size, file.blocks * 512) : 0),
     TOTAL_BYTES - otherBytes,
@@ -76,7 +78,7 @@ async function start(): Promise<void> {
     properties: new Map(
       Object.entries({
         listeners: 'PLAINTEXT://127.0.0.1:0',
-        'log.dirs': folder,
+        'log.dirs': directory,
         'metadata.max.idle.interval.ms': '5',
       }),
     ),
@@ -146,7 +148,7 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
     ),
     ottla(['produce', 'small', '-b', bootstrapServers, ...limits], { stdin: 'refused\n' }),
   ]);
-  const cause = `the disk of broker 1 is full (${folder})`;
+  const cause = `the disk of broker 1 is full (${directory})`;
   expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message: cause });
   expect(stderr).toContain(`not delivered: ${cause}`);
 });

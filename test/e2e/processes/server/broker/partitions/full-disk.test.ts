@@ -17,18 +17,18 @@ import { type KafkaConnection, produceBatch, readAll } from '../../../../../supp
 import { until } from '../../../../../support/wait.ts';
 
 const { plan, connect } = clusters();
-const folders: string[] = [];
+const directories: string[] = [];
 afterEach(() => {
-  for (const folder of folders.splice(0)) removeTempDir(folder);
+  for (const directory of directories.splice(0)) removeTempDir(directory);
 });
 
 /** A node whose disk can be made full for records, while there is still space for metadata. */
 function nearlyFull(node: TestNode) {
-  const folder = createTempDir();
-  folders.push(folder);
-  const records = failingDisk(join(folder, 't-0'));
-  const others = failingDisk(join(folder, '.room'), records.fileSystem);
-  const properties = { 'log.dirs': folder };
+  const directory = createTempDir();
+  directories.push(directory);
+  const records = failingDisk(join(directory, 't-0'));
+  const others = failingDisk(join(directory, '.room'), records.fileSystem);
+  const properties = { 'log.dirs': directory };
   const disks = [records, others];
   return {
     node: { ...node, properties, environment: { fileSystem: others.fileSystem } },

@@ -8,7 +8,7 @@ import { startCluster } from '../../../../../../src/index.ts';
 import { markSeeding } from '../../../../../../src/instances/seeding.ts';
 import {
   committed,
-  folderWith,
+  directoryWith,
   seedFile,
   valuesOf,
   withAdmin,
@@ -26,8 +26,8 @@ groups:
 `;
 const SECURED = ['--user', 'alice:secret', '--tls', '--acls'];
 
-test('a wrong seed stops each start with exit code 1, before a folder is made', async () => {
-  const cwd = folderWith({ 'kafka.yaml': 'topics:\n  - nmae: orders\n' });
+test('a wrong seed stops each start with exit code 1, before a directory is made', async () => {
+  const cwd = directoryWith({ 'kafka.yaml': 'topics:\n  - nmae: orders\n' });
   const place = ['--port', '0', '--data-dir', 'data', '--seed', 'kafka.yaml'];
   for (const args of [
     ['serve', ...place],
@@ -44,7 +44,7 @@ test('serve writes each record once, although it was killed while it seeded; rea
   const count = 20_000;
   const lines = Array.from({ length: count }, (_, i) => `{"value":"${i}"}`).join('\n');
   const seed = seedFile('topics: [{ name: many, recordsFile: many.jsonl }]', { 'many.jsonl': lines });
-  const dataDir = folderWith();
+  const dataDir = directoryWith();
   const killed = new BackgroundProcess(process.execPath, [
     OTTLA,
     'serve',
@@ -74,7 +74,7 @@ test('serve writes each record once, although it was killed while it seeded; rea
 });
 
 test('a protected serve gets its seed', async () => {
-  const dataDir = folderWith();
+  const dataDir = directoryWith();
   const seed = seedFile(`${SEED}schemas: [{ subject: a-value, schema: '"long"' }]`);
   const broker = await serve([...SECURED, '--seed', seed], { dataDir });
   onTestFinished(() => broker.stop().then(() => {}));
@@ -87,9 +87,9 @@ test('exec reseeds at OTTLA_URL', async () => {
   expect(await ottla('ottla', args)).toMatchObject({ code: 0, stdout: 'cleared and seeded\n' });
 });
 
-test('cluster start seeds once, and purge removes all of its folder', async () => {
-  const folder = ['--data-dir', join(folderWith(), 'cluster')];
-  const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args, ...folder], { timeoutMs: 120_000 });
+test('cluster start seeds once, and purge removes all of its directory', async () => {
+  const directory = ['--data-dir', join(directoryWith(), 'cluster')];
+  const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args, ...directory], { timeoutMs: 120_000 });
   const start = ['start', '--brokers', '1', '--port', '0', '--detach', '--seed', seedFile(SEED), '--output', 'json'];
   try {
     expect(await cluster(...start)).toMatchObject({ code: 0 });
@@ -105,11 +105,11 @@ test('cluster start seeds once, and purge removes all of its folder', async () =
   } finally {
     await cluster('purge', '--yes');
   }
-  expect(existsSync(folder[1] ?? '')).toBe(false);
+  expect(existsSync(directory[1] ?? '')).toBe(false);
 });
 
 test('a cluster finishes a reseed at its start, unless it has run on after the break', async () => {
-  const dataDir = join(folderWith(), 'cluster');
+  const dataDir = join(directoryWith(), 'cluster');
   const note = join(dataDir, 'ottla-state-pending.json');
   const breakOff = (): void => {
     writeFileSync(note, JSON.stringify({ work: { kind: 'reseed', schemas: false }, pid: process.pid }));

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listTopics } from '../../../../../../src/client/admin/topics/list-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../../../../src/client/admin/topics/offsets.ts';
 import { unwrapResults } from '../../../../../../src/client/results.ts';
-import { folderWith, seedFile, withAdmin } from '../../../../../services/test-api/seeds/harness.ts';
+import { directoryWith, seedFile, withAdmin } from '../../../../../services/test-api/seeds/harness.ts';
 import { ottla, serve } from '../../../../../support/processes.ts';
 
 const SMALL_HEAP = { env: { NODE_OPTIONS: '--max-old-space-size=32' } };
@@ -51,7 +51,7 @@ test.each([
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 9_000_000, /16 MiB.*recordsFile/],
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 100_000, /:1: .* has room for .*recordsFile/],
 ])('%s with too many records is refused with the remedy (%#)', async (name, start, record, count, message) => {
-  const cwd = folderWith({ [name]: start + record.repeat(count) + (name.endsWith('.json') ? ']}]}' : '') });
+  const cwd = directoryWith({ [name]: start + record.repeat(count) + (name.endsWith('.json') ? ']}]}' : '') });
   const stderr = expect.stringMatching(message);
   // Node 24 has this much room for young objects, which a list cannot use.
   const env = { NODE_OPTIONS: `${SMALL_HEAP.env.NODE_OPTIONS} --max-semi-space-size=64` };

@@ -23,8 +23,8 @@ const BIG_BYTES = 500_000;
 
 /** A broker whose disk is full while the topic `big` has its record, and which then cannot create the log of the topic `late`. */
 async function stuckBroker() {
-  const folder = createTempDir();
-  const big = join(folder, 'big-0');
+  const directory = createTempDir();
+  const big = join(directory, 'big-0');
   const sizeOf = (name: string): number => statSync(join(big, name), { throwIfNoEntry: false })?.size ?? 0;
   const isFull = (): boolean =>
     nodeFileSystem.exists(big) && readdirSync(big).some((name) => name.includes('.log') && sizeOf(name) >= BIG_BYTES);
@@ -36,16 +36,16 @@ async function stuckBroker() {
     },
   };
   const diskSpace = () => ({ totalBytes: 4_000_000, usableBytes: isFull() ? 0 : 3_000_000 });
-  const node = { id: 1, roles: 'broker,controller', properties: { 'log.dirs': folder } };
+  const node = { id: 1, roles: 'broker,controller', properties: { 'log.dirs': directory } };
   const broker = await (await plan([{ ...node, environment: { fileSystem, diskSpace } }])).start(1);
-  onTestFinished(() => broker.close().then(() => removeTempDir(folder)));
+  onTestFinished(() => broker.close().then(() => removeTempDir(directory)));
   const { bootstrapServers } = broker;
   const session = new TestApiSession({
     kind: 'broker',
     connectionInfo: () => ({ bootstrapServers, access: UNSECURED_LISTENER }),
     clientProperties: () => [['bootstrap.servers', bootstrapServers]],
     brokers: () => [{ id: 1, operations: localOperations(broker.operations), findings: async () => [] }],
-    directory: () => folder,
+    directory: () => directory,
   });
   const connection = await connect(broker);
   const create = (name: string) =>
@@ -58,7 +58,7 @@ async function stuckBroker() {
   await produceBatch(connection, 'big', 0, ['x'.repeat(BIG_BYTES)]);
   await create('late');
   await until('the broker is stuck', () => !broker.operations.viewState().isReady);
-  return { session, state, folder, isFull, values: () => readAll(connection, 'big', 0) };
+  return { session, state, directory, isFull, values: () => readAll(connection, 'big', 0) };
 }
 
 test('clear empties the other topics when one has no log', { timeout: 60_000 }, async () => {
@@ -68,8 +68,8 @@ test('clear empties the other topics when one has no log', { timeout: 60_000 }, 
 });
 
 test('calls that keep the records name the disk, and a restore frees it', { timeout: 60_000 }, async () => {
-  const { session, state, folder, isFull, values } = await stuckBroker();
-  const cause = `the disk of broker 1 is full (${folder})`;
+  const { session, state, directory, isFull, values } = await stuckBroker();
+  const cause = `the disk of broker 1 is full (${directory})`;
   await Promise.all([
     expect(takeSnapshot(session, {})).rejects.toThrow(cause),
     expect(restore(session, state, { keepRecords: true })).rejects.toThrow(cause),

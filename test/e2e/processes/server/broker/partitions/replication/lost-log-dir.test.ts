@@ -59,27 +59,27 @@ async function clusterWith(replicas: number[], { minIsr = 1, partitionCount = 1,
   });
   await produce('a', 'b');
   await untilInSync(replicas, 2);
-  const path = (id: number, ...names: string[]): string => join(planned.folder, String(id), ...names);
+  const path = (id: number, ...names: string[]): string => join(planned.directory, String(id), ...names);
   const untilLoss = (id: number, state: string) =>
     until(`the loss is ${state}`, () => node(id).view.lostReplicas()[0]?.state === state);
   const values = async () => readAll(await connect(await leader()), 't', 0);
   return { start, stop, node, leader, produce, untilInSync, untilLoss, path, values, errors };
 }
 
-function remove(folder: string, isRemoved: (name: string) => boolean = () => true): void {
-  for (const name of readdirSync(folder).filter(isRemoved)) rmSync(join(folder, name), { recursive: true });
+function remove(directory: string, isRemoved: (name: string) => boolean = () => true): void {
+  for (const name of readdirSync(directory).filter(isRemoved)) rmSync(join(directory, name), { recursive: true });
 }
 
-const isFolder = (name: string): boolean => name === 't-0';
+const isDirectory = (name: string): boolean => name === 't-0';
 const isMark = (name: string): boolean => name === '.kafka_cleanshutdown';
 
 test.each<[string, number, (dataDir: string) => void]>([
-  ['its folder, as the last of the ISR', 1, (dir) => remove(dir, isFolder)],
-  ['its folder, in the ELR', 2, (dir) => remove(dir, isFolder)],
-  ['its folder after a kill', 2, (dir) => remove(dir, (name) => isFolder(name) || isMark(name))],
-  ['all files of its folder', 1, (dir) => remove(join(dir, 't-0'))],
+  ['its directory, as the last of the ISR', 1, (dir) => remove(dir, isDirectory)],
+  ['its directory, in the ELR', 2, (dir) => remove(dir, isDirectory)],
+  ['its directory after a kill', 2, (dir) => remove(dir, (name) => isDirectory(name) || isMark(name))],
+  ['all files of its directory', 1, (dir) => remove(join(dir, 't-0'))],
   ['its segments', 1, (dir) => remove(join(dir, 't-0'), (name) => name.endsWith('.log'))],
-  ['its whole data folder', 1, (dir) => remove(dir)],
+  ['its whole data directory', 1, (dir) => remove(dir)],
 ])('a broker that has lost %s waits for the others, and gets the records back', async (_, minIsr, lose) => {
   const cluster = await clusterWith(ALL, { minIsr });
   await cluster.stop(3, 2, 1);
@@ -97,13 +97,13 @@ test.each<[string, number, (dataDir: string) => void]>([
 
 test('the replica with the newest records leads, also after a second restart, and though another is longer', async () => {
   const cluster = await clusterWith(ALL);
-  // Broker 2 gets records that are never committed: it keeps its folder from before they were given up.
+  // Broker 2 gets records that are never committed: it keeps its directory from before they were given up.
   await cluster.stop(3, 1);
   cpSync(cluster.path(2, 't-0'), cluster.path(CONTROLLER, 'short'), { recursive: true });
   await cluster.produce('x', 'y', 'z');
   await cluster.stop(2);
   cpSync(cluster.path(2), cluster.path(CONTROLLER, 'long'), { recursive: true });
-  remove(cluster.path(2), (name) => isFolder(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  remove(cluster.path(2), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
   cpSync(cluster.path(CONTROLLER, 'short'), cluster.path(2, 't-0'), { recursive: true });
   await cluster.start(2, 1, 3);
   await cluster.untilInSync(ALL, 2);
@@ -112,7 +112,7 @@ test('the replica with the newest records leads, also after a second restart, an
   cpSync(cluster.path(CONTROLLER, 'long'), cluster.path(2), { recursive: true });
   await cluster.produce('c');
   await cluster.stop(3, 1);
-  remove(cluster.path(1), isFolder);
+  remove(cluster.path(1), isDirectory);
 
   await cluster.start(1, 2);
   await until('broker 3 is awaited', () => cluster.node(1).view.lostReplicas()[0]?.awaited.join() === '3');
@@ -125,7 +125,7 @@ test('the replica with the newest records leads, also after a second restart, an
 test('after a kill before the first checkpoint, the other replicas show the loss', async () => {
   const cluster = await clusterWith(ALL);
   await cluster.stop(3, 2, 1);
-  remove(cluster.path(1), (name) => isFolder(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  remove(cluster.path(1), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
   await cluster.start(2, 3);
   await cluster.start(1);
   await cluster.untilInSync(ALL, 2);
@@ -138,7 +138,7 @@ test.each([[[1]], [ALL]])(
   async (replicas) => {
     const cluster = await clusterWith(replicas, { minIsr: 2 });
     await cluster.stop(...ALL);
-    for (const id of replicas) remove(cluster.path(id), isFolder);
+    for (const id of replicas) remove(cluster.path(id), isDirectory);
     await cluster.start(...ALL);
     await cluster.untilInSync(replicas, 0);
     for (const id of replicas) await cluster.untilLoss(id, 'gone');
@@ -153,13 +153,13 @@ test.each([[[1]], [ALL]])(
 test('a broker that is unregistered is not awaited', async () => {
   const cluster = await clusterWith(ALL);
   await cluster.stop(3, 2, 1);
-  remove(cluster.path(1), isFolder);
+  remove(cluster.path(1), isDirectory);
   await cluster.start(1, 2);
   await (await connect(cluster.node(2))).send(unregisterBrokerRequest, unregisterBrokerResponse, 0, { brokerId: 3 });
   expect(await cluster.values()).toEqual(['a', 'b']);
 });
 
-test('partitions that never had a folder are no loss after a kill, also while a broker is missing', async () => {
+test('partitions that never had a directory are no loss after a kill, also while a broker is missing', async () => {
   const cluster = await clusterWith(ALL, { partitionCount: 3, maxEagerLogs: 0 });
   await cluster.stop(3, 2, 1);
   expect(existsSync(cluster.path(1, 't-2'))).toBe(false);
