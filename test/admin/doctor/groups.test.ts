@@ -21,13 +21,13 @@ const config = { 'group.initial.rebalance.delay.ms': 0 };
 const ORDERS: TopicDefinition = { name: 'orders', partitions: 1, records: ['a', 'b', 'c'] };
 const EMPTY: TopicDefinition = { name: 'empty', partitions: 1 };
 
-async function scene(...topics: TopicDefinition[]) {
+async function setUp(...topics: TopicDefinition[]) {
   const broker = await start({ topics, config });
   return { broker, ...(await call(broker)) };
 }
 
 test('a healthy group has only notes, and the note tells when the last commit came', async () => {
-  const { broker, doctor } = await scene(ORDERS);
+  const { broker, doctor } = await setUp(ORDERS);
   await consume(broker, 'invoices', 'orders');
   const note = await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
   expect(note.sentence).toMatch(/^Group invoices is caught up\. Last commit: (?:a moment|\d+ seconds?) ago\.$/);
@@ -38,7 +38,7 @@ test('a healthy group has only notes, and the note tells when the last commit ca
 });
 
 test('a group without members gets a warning', async () => {
-  const { broker, client, doctor } = await scene(ORDERS);
+  const { broker, client, doctor } = await setUp(ORDERS);
   await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 1 }]);
   const [finding] = await doctor.examineGroup('invoices');
   expect(finding).toMatchObject({ rule: 'group-without-members', severity: 'warning', about: { group: 'invoices' } });
@@ -48,7 +48,7 @@ test('a group without members gets a warning', async () => {
 });
 
 test('more members than partitions are reported', async () => {
-  const { broker, doctor } = await scene(ORDERS);
+  const { broker, doctor } = await setUp(ORDERS);
   await consume(broker, 'invoices', 'orders');
   await consume(broker, 'invoices', 'orders');
   const finding = await findingOf('more-members-than-partitions', () => doctor.examineGroup('invoices'));
@@ -57,7 +57,7 @@ test('more members than partitions are reported', async () => {
 });
 
 test('two applications with one group id are reported', async () => {
-  const { broker, doctor } = await scene(ORDERS, EMPTY);
+  const { broker, doctor } = await setUp(ORDERS, EMPTY);
   await consume(broker, 'service', 'orders');
   await consume(broker, 'service', 'empty');
   const { sentence, evidence } = await findingOf('different-subscriptions', () => doctor.examineGroup('service'));
@@ -70,7 +70,7 @@ test('two applications with one group id are reported', async () => {
 
 describe('a topic with a misspelled name', () => {
   test('that does not exist is reported with the similar name', async () => {
-    const { broker, client, doctor } = await scene(ORDERS);
+    const { broker, client, doctor } = await setUp(ORDERS);
     const connection = await connect(broker);
     // The first group makes the topic of the coordinator.
     await alterConsumerGroupOffsets(client, 'first', [{ topic: 'orders', partition: 0, offset: 3 }]);
@@ -88,7 +88,7 @@ describe('a topic with a misspelled name', () => {
   });
 
   test('that was created by the mistake is reported with the similar name', async () => {
-    const { broker, doctor } = await scene(ORDERS);
+    const { broker, doctor } = await setUp(ORDERS);
     await consume(broker, 'invoices', 'ordres');
     const { sentence } = await findingOf('topic-misspelled', () => doctor.examineGroup('invoices'));
     expect(sentence).toBe(
@@ -99,7 +99,7 @@ describe('a topic with a misspelled name', () => {
 
 describe('a committed offset without a record', () => {
   test('is reported when the records were deleted', async () => {
-    const { client, doctor, broker } = await scene(ORDERS);
+    const { client, doctor, broker } = await setUp(ORDERS);
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
     await deleteRecords(client, [{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
     const finding = await findingOf('offset-out-of-range', () => doctor.examineGroup('invoices'));
@@ -113,7 +113,7 @@ describe('a committed offset without a record', () => {
   });
 
   test('is reported when the topic was recreated', async () => {
-    const { client, doctor } = await scene(ORDERS);
+    const { client, doctor } = await setUp(ORDERS);
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 90 }]);
     const { sentence } = await findingOf('offset-out-of-range', () => doctor.examineGroup('invoices'));
     expect(sentence).toMatch(/^Group invoices has a committed offset beyond the log end: .* was recreated/);
@@ -121,7 +121,7 @@ describe('a committed offset without a record', () => {
 });
 
 test('a stalled group is reported until it continues', async () => {
-  const { broker, doctor, skip } = await scene(ORDERS);
+  const { broker, doctor, skip } = await setUp(ORDERS);
   const { eachMessage, reached, open } = barrier(1);
   await consume(broker, 'invoices', 'orders', eachMessage);
   try {
@@ -174,7 +174,7 @@ test('a rebalance that waits for a member which ended while the broker was down 
 });
 
 test('a group that has never committed is reported', async () => {
-  const { broker, doctor, skip } = await scene(ORDERS);
+  const { broker, doctor, skip } = await setUp(ORDERS);
   const { eachMessage, reached, open } = barrier(0);
   await consume(broker, 'invoices', 'orders', eachMessage);
   try {
@@ -190,7 +190,7 @@ test('a group that has never committed is reported', async () => {
 
 test('a group has not read everything while records wait in a partition without a commit', async () => {
   const records = [0, 1].map((partition) => ({ value: 'a', partition }));
-  const { broker, client, doctor } = await scene({ name: 'orders', partitions: 2, records });
+  const { broker, client, doctor } = await setUp({ name: 'orders', partitions: 2, records });
   await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 1 }]);
   const readers = async () => (await topicOverviews(client, ['orders'], false))[0]?.readBy;
   const { eachMessage, reached, open } = barrier(0);
@@ -208,7 +208,7 @@ test('a group has not read everything while records wait in a partition without 
 });
 
 test('a group that falls behind on another Kafka is reported', async () => {
-  const { broker } = await scene({
+  const { broker } = await setUp({
     ...ORDERS,
     records: ['a', 'b', 'c'].map((value) => ({ value, timestamp: Date.now() - 20_000 })),
   });

@@ -18,7 +18,7 @@ afterEach(() => {
 });
 
 /** The share group `jobs` with one member. */
-async function scene(groupConfigs: Record<string, string> = {}) {
+async function setUp(groupConfigs: Record<string, string> = {}) {
   const { bootstrapServers, url } = await start({ page: true });
   const queue = await new ShareQueue(bootstrapServers, 'jobs').create(groupConfigs);
   queues.push(queue);
@@ -38,7 +38,7 @@ async function scene(groupConfigs: Record<string, string> = {}) {
 }
 
 test('unfinished records are a problem only without members', async () => {
-  const { queue, member, heartbeat, problems } = await scene();
+  const { queue, member, heartbeat, problems } = await setUp();
   await queue.produce([3]);
   await member.acquire();
   await member.acknowledge({}, [0, 2, AcknowledgeType.release, AcknowledgeType.accept, AcknowledgeType.release]);
@@ -49,7 +49,7 @@ test('unfinished records are a problem only without members', async () => {
 });
 
 test('records wait for a stopped group that has not yet stored a start offset', async () => {
-  const { queue, heartbeat, problems } = await scene();
+  const { queue, heartbeat, problems } = await setUp();
   await heartbeat(-1);
   await queue.produce([3]);
   const sentence = expect.stringMatching(/^Group jobs has no active members\. Lag: 3.* Its last member raw /);
@@ -57,7 +57,7 @@ test('records wait for a stopped group that has not yet stored a start offset', 
 });
 
 test('a dead-letter topic with a forbidden name is reported after a letter was dropped', async () => {
-  const { queue, member, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'failed' });
+  const { queue, member, problems } = await setUp({ 'errors.deadletterqueue.topic.name': 'failed' });
   await queue.createTopic('failed', { configs: [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }] });
   await queue.produce([1]);
   await member.acquire();
@@ -66,7 +66,7 @@ test('a dead-letter topic with a forbidden name is reported after a letter was d
 });
 
 test('the command of the doctor allows dead letters in a topic that exists', async () => {
-  const { queue, member, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
+  const { queue, member, problems } = await setUp({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
   await queue.createTopic('dlq.jobs', {});
   await queue.produce([1]);
   await member.acquire();
@@ -77,7 +77,7 @@ test('the command of the doctor allows dead letters in a topic that exists', asy
 });
 
 test('a record that keeps coming back is reported', async () => {
-  const { queue, member, problems } = await scene();
+  const { queue, member, problems } = await setUp();
   await queue.produce([1]);
   for (let delivery = 1; delivery <= 3; delivery++) {
     expect(await problems()).toEqual([]);
@@ -90,7 +90,7 @@ test('a record that keeps coming back is reported', async () => {
 });
 
 test('dead letters are dropped until their topic is created', async () => {
-  const { queue, member, heartbeat, problems } = await scene({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
+  const { queue, member, heartbeat, problems } = await setUp({ 'errors.deadletterqueue.topic.name': 'dlq.jobs' });
   await queue.produce([1]);
   await member.acquire();
   // The broker forgets the dropped letter when the last member has gone.
@@ -108,7 +108,7 @@ test.each([
   ['read_committed', [{ rule: 'held-by-transaction', command: expect.stringContaining('--transactionalId payer') }]],
   ['read_uncommitted', [{ rule: 'group-unclear', severity: 'note' }]],
 ])('an open transaction is blamed only under read_committed: share.isolation.level=%s', async (level, expected) => {
-  const { bootstrapServers, member } = await scene({ 'share.isolation.level': level });
+  const { bootstrapServers, member } = await setUp({ 'share.isolation.level': level });
   await (await RawProducer.start(bootstrapServers, 'payer')).untilWritten('jobs', 'open');
   await member.fetch({ maxWaitMs: 0 });
   const { doctor, skip } = await call(bootstrapServers);

@@ -14,7 +14,7 @@ const { start } = brokers();
 const { call } = practice();
 const LINES: TopicDefinition = { name: 'lines', partitions: 2, records: ['a', 'b', 'c', 'd'] };
 
-async function scene(...topics: TopicDefinition[]) {
+async function setUp(...topics: TopicDefinition[]) {
   const { bootstrapServers } = await start({ topics, config: { 'group.streams.initial.rebalance.delay.ms': 0 } });
   await stableOffset(bootstrapServers, 'wc', 'lines');
   const thread = new StreamThread('wc', 'thread', wordCount('wc', 'lines'));
@@ -33,7 +33,7 @@ async function scene(...topics: TopicDefinition[]) {
 }
 
 test('a healthy first start has no problem, also before the first commit after 30 seconds', async () => {
-  const { heartbeat, run, problems, skip, doctor } = await scene(LINES);
+  const { heartbeat, run, problems, skip, doctor } = await setUp(LINES);
   await heartbeat();
   expect(await problems()).toEqual([]);
   await run();
@@ -45,7 +45,7 @@ test('a healthy first start has no problem, also before the first commit after 3
 });
 
 test('a missing source topic is reported', async () => {
-  const { heartbeat, problems, bootstrapServers } = await scene();
+  const { heartbeat, problems, bootstrapServers } = await setUp();
   await heartbeat();
   const command = `ottla topics create lines -b ${bootstrapServers}`;
   expect(await problems()).toMatchObject([{ rule: 'topic-missing', about: { group: 'wc', topic: 'lines' }, command }]);
@@ -55,7 +55,7 @@ test.each([
   ['wc-counts-repartition', 'topics delete wc-counts-repartition'],
   ['wc-counts-changelog', '--delete-all-internal-topics'],
 ])('%s with the wrong number of partitions is a problem', async (name, command) => {
-  const { heartbeat, problems } = await scene(LINES, { name, partitions: 1 });
+  const { heartbeat, problems } = await setUp(LINES, { name, partitions: 1 });
   await heartbeat();
   const findings = await problems();
   expect(findings).toMatchObject([{ rule: 'streams-topic-mismatch', severity: 'problem', about: { topic: name } }]);
@@ -64,7 +64,7 @@ test.each([
 });
 
 test('a group that stays not ready without a visible reason gets a warning', async () => {
-  const { heartbeat, problems, skip } = await scene(LINES);
+  const { heartbeat, problems, skip } = await setUp(LINES);
   await heartbeat();
   await problems();
   skip(6000);
@@ -72,7 +72,7 @@ test('a group that stays not ready without a visible reason gets a warning', asy
 });
 
 test('a stopped application with waiting records is reported', async () => {
-  const { client, heartbeat, run, problems } = await scene(LINES);
+  const { client, heartbeat, run, problems } = await setUp(LINES);
   await run();
   await heartbeat({ memberEpoch: -1 });
   const offsets = [0, 1].map((partition) => ({ topic: 'lines', partition, offset: 0 }));
@@ -82,7 +82,7 @@ test('a stopped application with waiting records is reported', async () => {
 });
 
 test('nobody is told to create the internal topic that a consumer subscribes to', async () => {
-  const { bootstrapServers, problems } = await scene(LINES);
+  const { bootstrapServers, problems } = await setUp(LINES);
   const member = { groupId: 'wc', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 5000, topicPartitions: [] };
   await sendUntilSuccess(bootstrapServers, [68, 1, { ...member, subscribedTopicNames: ['wc-counts-repartition'] }]);
   const findings = await problems();

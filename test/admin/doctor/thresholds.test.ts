@@ -9,7 +9,7 @@ import type { BrokerView, ClientProblem, ConnectionView } from '../../../src/ser
 import type { RejectionSummary } from '../../../src/server/broker/operations.ts';
 import { statusAt } from '../../e2e/scenarios/oracle.ts';
 import { type Moment, readRecording } from '../../e2e/scenarios/recording.ts';
-import { sceneNamed } from '../../e2e/scenarios/table.ts';
+import { scenarioNamed } from '../../e2e/scenarios/table.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { foundBy } from './harness.ts';
 
@@ -46,7 +46,7 @@ describe('the status of a group', () => {
     ['held-by-a-transaction', 'without earlier commits', 'held', 5500],
     ['held-by-a-transaction', 'as recorded', 'problem', 60_001],
   ])('%s, %s: %s after %i ms', (name, variant, expected, thresholdMs) => {
-    const [moment] = readRecording(sceneNamed(name)).slice(-1) as [Moment];
+    const [moment] = readRecording(scenarioNamed(name)).slice(-1) as [Moment];
     const evidence = { ...moment.evidence, ...VARIANTS[variant](moment.evidence) };
     const at = (nowMs: number): GroupStatus => statusAt({ ...moment, evidence: { ...evidence, nowMs } });
     const { sinceMs } = at(evidence.nowMs + thresholdMs);
@@ -60,7 +60,7 @@ describe('the status of a group', () => {
     ['crashes-and-closes', 'crashing', 60_000],
     ['storm-classic', 'rebalancing', 15_000],
   ])('%s is no longer %s %i ms after the last member ended', (name, kind, thresholdMs) => {
-    const [moment] = readRecording(sceneNamed(name)).slice(-1) as [Moment];
+    const [moment] = readRecording(scenarioNamed(name)).slice(-1) as [Moment];
     const endMs = Math.max(...(moment.evidence.history?.sessions ?? []).map(({ end }) => end?.timeMs ?? 0));
     expectFrom(
       thresholdMs,

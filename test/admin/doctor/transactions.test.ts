@@ -12,7 +12,7 @@ const { start } = brokers();
 const { call } = practice();
 
 /** The doctor sees the broker as another Kafka, so only an old record can show that a group stands. */
-async function scene(values: string[] = []) {
+async function setUp(values: string[] = []) {
   const records = values.map((value) => ({ value, timestamp: Date.now() - 100_000 }));
   const config = { 'offsets.topic.num.partitions': 1 };
   const { bootstrapServers } = await start({ topics: [{ name: 'orders', partitions: 1, records }], config });
@@ -36,7 +36,7 @@ async function scene(values: string[] = []) {
 }
 
 test('a transaction holds back a group that has never committed', async () => {
-  const { producer, join, lookTwice, command } = await scene();
+  const { producer, join, lookTwice, command } = await setUp();
   await producer.untilWritten('orders', 'open');
   await join();
   const findings = await lookTwice();
@@ -45,7 +45,7 @@ test('a transaction holds back a group that has never committed', async () => {
 });
 
 test('the application is not called busy when only a marker lies between its offset and the transaction', async () => {
-  const { client, producer, join, lookTwice, command } = await scene();
+  const { client, producer, join, lookTwice, command } = await setUp();
   await producer.untilWritten('orders', 'committed');
   await producer.end(true);
   await producer.untilWritten('orders', 'open');
@@ -55,7 +55,7 @@ test('the application is not called busy when only a marker lies between its off
 });
 
 test('a new transaction does not hide an application that is stuck at an older record', async () => {
-  const { client, doctor, skip, producer, join } = await scene(['a', 'b']);
+  const { client, doctor, skip, producer, join } = await setUp(['a', 'b']);
   await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
   await join();
   skip(-6000);
@@ -68,7 +68,7 @@ test('a new transaction does not hide an application that is stuck at an older r
 });
 
 test('offsets in the open transaction of a dead producer hold back their group, and no other', async () => {
-  const { bootstrapServers, client, doctor, producer, join, lookTwice, command } = await scene(['a', 'b']);
+  const { bootstrapServers, client, doctor, producer, join, lookTwice, command } = await setUp(['a', 'b']);
   await producer.commitOffset('invoices', 'orders', 1);
   expect(await stableOffset(bootstrapServers, 'invoices', 'orders')).toBe('unstable');
   await join();
@@ -84,7 +84,7 @@ test('offsets in the open transaction of a dead producer hold back their group, 
 });
 
 test('a group that has only the marker of a transaction before it is not stalled', async () => {
-  const { client, producer, join, lookTwice, skip } = await scene();
+  const { client, producer, join, lookTwice, skip } = await setUp();
   await producer.untilWritten('orders', 'committed');
   await producer.end(true);
   for (const [groupId, offset] of Object.entries({ invoices: 1, audit: 0 })) {

@@ -7,7 +7,7 @@ import { unresponsivePeerError } from '../../../src/common/network/connection.ts
 import { disconnectError, namedError } from '../../../src/common/network/errors.ts';
 import type { ErrorName } from '../../../src/common/protocol/error-codes.ts';
 
-interface Scene {
+interface Scenario {
   readonly frozen?: readonly number[];
   readonly fenced?: readonly number[];
   /** The fenced brokers that answer. */
@@ -25,12 +25,12 @@ const IDS = [1, 2, 3];
 const nodeOf = (id: number) => ({ id, host: 'kafka', port: 9000 + id, rack: null });
 
 /** Three nodes with both roles, and one partition that needs two replicas in sync. */
-function surveyOf(scene: Scene): ClusterProbe {
-  const { frozen = [], fenced = [], leader = 1, isr = IDS, topic = 'orders', roles = 'broker,controller' } = scene;
+function surveyOf(scenario: Scenario): ClusterProbe {
+  const { frozen = [], fenced = [], leader = 1, isr = IDS, topic = 'orders', roles = 'broker,controller' } = scenario;
   const configs = new Map([
     ['process.roles', roles],
     ['controller.quorum.voters', '1@a:1,2@b:1,3@c:1'],
-    ['offsets.topic.replication.factor', String(scene.offsetsFactor ?? 3)],
+    ['offsets.topic.replication.factor', String(scenario.offsetsFactor ?? 3)],
   ]);
   const answering = IDS.filter((id) => !frozen.includes(id) && !fenced.includes(id));
   const voters = IDS.map((replicaId) => ({
@@ -46,20 +46,20 @@ function surveyOf(scene: Scene): ClusterProbe {
       path: '/data',
       isOffline: false,
       totalBytes: 1e11,
-      usableBytes: node === scene.fullDiskOf ? 0 : 1e10,
+      usableBytes: node === scenario.fullDiskOf ? 0 : 1e10,
     };
   };
   return {
     unresponsive: new Map(frozen.map((id) => [nodeOf(id), undefined])),
     responsive: new Map(answering.map((id) => [id, configs])),
     logDirs: answering.map(diskOf),
-    fenced: new Map(scene.running?.map((id) => [id, [diskOf(id)]])),
+    fenced: new Map(scenario.running?.map((id) => [id, [diskOf(id)]])),
     minInsyncReplicas: new Map([[topic, 2]]),
     topics: new Map([[topic, { name: topic, id: '', partitions: [{ leader, replicas: IDS, isr }] }]]),
     ...(answering.length > 0 && {
       nodes: new Map(IDS.map((id) => [id, { id, address: `kafka:${9000 + id}`, isFenced: fenced.includes(id) }])),
     }),
-    ...(scene.hasNoController
+    ...(scenario.hasNoController
       ? { isDescribeQuorumPending: true }
       : {
           quorum: {
@@ -79,7 +79,7 @@ const WRITE = { ...READ, isWrite: true };
 const GROUP = { coordinatorKey: { kind: 'group', id: 'g' } } as const;
 const ONE_OF_THREE = 'the cluster has no active controller: only 1 of 3 controllers answers, and 2 are needed';
 
-test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
+test.each<[WaitSubject, ErrorName | undefined, Scenario, string | undefined]>([
   [WRITE, undefined, {}, undefined],
   [WRITE, 'KAFKA_STORAGE_ERROR', { fullDiskOf: 1 }, 'the disk of broker 1 is full (/data)'],
   [WRITE, 'KAFKA_STORAGE_ERROR', { fullDiskOf: 2 }, undefined],
@@ -138,9 +138,9 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
     { fenced: [3], offsetsFactor: 4 },
     'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
-])('the wait for %j after %s in %j has the cause %j', (subject, refusal, scene, text) => {
+])('the wait for %j after %s in %j has the cause %j', (subject, refusal, scenario, text) => {
   const wait = new OperationWait(subject, 0).recordError(refusal && namedError(refusal));
-  expect(findBlockingCause(wait, surveyOf(scene), undefined)?.text).toBe(text);
+  expect(findBlockingCause(wait, surveyOf(scenario), undefined)?.text).toBe(text);
 });
 
 test('the silence of a last short attempt does not hide the answer before it', () => {

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import type { GroupEvidence } from '../../../src/admin/inspect/status/types.ts';
 import { statusAt } from '../../e2e/scenarios/oracle.ts';
 import { type Moment, readRecording } from '../../e2e/scenarios/recording.ts';
-import { sceneNamed } from '../../e2e/scenarios/table.ts';
+import { scenarioNamed } from '../../e2e/scenarios/table.ts';
 import { Consumer } from '../../server/group-coordinator/consumer/consumers.ts';
 import { GroupHarness } from '../../server/group-coordinator/harness.ts';
 import { joinRequest, syncAll } from '../../server/group-coordinator/members.ts';
 
-const [RECORDED] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
+const [RECORDED] = readRecording(scenarioNamed('hangs-kafkajs')).slice(-1) as [Moment];
 
 /** The status of a group with old lag whose listed member ended, 20 s ago, as the first session of this coordinator did. */
 function kindAfter({ coordinator }: GroupHarness, { isStatic = false, isConnected = false } = {}) {

@@ -7,11 +7,11 @@ import { runStepsSync } from '../../../src/common/base/async/steps.ts';
 import type { BrokerDiagnostics } from '../../../src/server/broker/operations.ts';
 import { statusAt } from '../../e2e/scenarios/oracle.ts';
 import { type Moment, readRecording } from '../../e2e/scenarios/recording.ts';
-import { sceneNamed } from '../../e2e/scenarios/table.ts';
+import { scenarioNamed } from '../../e2e/scenarios/table.ts';
 import { GroupHarness } from '../../server/group-coordinator/harness.ts';
 import { joinRequest, syncAll } from '../../server/group-coordinator/members.ts';
 
-const [RECORDED] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
+const [RECORDED] = readRecording(scenarioNamed('hangs-kafkajs')).slice(-1) as [Moment];
 
 /** A stable group with the member `steady`, whose coordinator is paused after each event. */
 function groupWithPauses(pauseMs: number) {

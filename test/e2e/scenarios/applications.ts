@@ -39,7 +39,7 @@ const DIRECTORY = 'test/e2e/scenarios/applications';
 const COMMAND_MAKERS: Record<Library, () => Promise<string[]>> = {
   async kafkajs() {
     const source = `${DIRECTORY}/application.ts`;
-    const directory = await cached('ottla-scenes', [source], async (target) => {
+    const directory = await cached('ottla-scenarios', [source], async (target) => {
       await build({ entryPoints: [join(repository, source)], outfile: join(target, 'application.mjs') });
     });
     return [process.execPath, join(directory, 'application.mjs')];
@@ -49,7 +49,7 @@ const COMMAND_MAKERS: Record<Library, () => Promise<string[]>> = {
     const source = `${DIRECTORY}/Application.java`;
     const libraries = WITH_KAFKA_LIBRARIES.at(-1) ?? '';
     await linesOf(apacheKafka, ['install']);
-    const directory = await cached('ottla-scenes', [source], async (target) => {
+    const directory = await cached('ottla-scenarios', [source], async (target) => {
       await linesOf('javac', ['-proc:none', '-cp', libraries, '-d', target, source]);
     });
     // Without the jars of the logger, a start takes half the time.

@@ -1,4 +1,4 @@
-/** The brokers, applications and records of one running scene. */
+/** The brokers, applications and records of one running scenario. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -8,12 +8,12 @@ import { createKafka } from '../../support/kafkajs.ts';
 import { type BackgroundProcess, repository } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { commandOf, type Settings, startApplication } from './applications.ts';
-import { CLIENT, GROUP, type Scene, TOPIC } from './scenario.ts';
+import { CLIENT, GROUP, type Scenario, TOPIC } from './scenario.ts';
 
-/** A session that outlasts a scene, also on a slow machine. */
+/** A session that outlasts a scenario, also on a slow machine. */
 export const LONG_SESSION_MS = 300_000;
 
-type Setting = Pick<Scene, 'library' | 'protocol' | 'brokers' | 'partitions' | 'likeKafka' | 'poison'>;
+type Setting = Pick<Scenario, 'library' | 'protocol' | 'brokers' | 'partitions' | 'likeKafka' | 'poison'>;
 
 export class Stage {
   readonly kafka: Ottla.Broker | Ottla.RunningCluster;
@@ -50,7 +50,7 @@ export class Stage {
     return new Stage(setting, kafka, command);
   }
 
-  /** Starts an application. It must run until the scene ends it. */
+  /** Starts an application. It must run until the scenario ends it. */
   start(settings: Settings = {}): BackgroundProcess {
     this.#ending.signal.throwIfAborted();
     const application = startApplication(this.#command, {
@@ -114,7 +114,7 @@ export class Stage {
     await this.kafka.produce(TOPIC, records);
   }
 
-  /** Writes records at a steady rate, until the scene ends or `total` records are written. */
+  /** Writes records at a steady rate, until the scenario ends or `total` records are written. */
   feed(perSecond: number, total = Number.POSITIVE_INFINITY): void {
     const startMs = performance.now();
     let fedCount = 0;
@@ -125,7 +125,7 @@ export class Stage {
     });
   }
 
-  /** Returns kafkajs with its default client id, for the other parties of a scene. */
+  /** Returns kafkajs with its default client id, for the other parties of a scenario. */
   kafkajs(): Kafka {
     return createKafka(this.kafka.bootstrapServers);
   }
@@ -137,12 +137,12 @@ export class Stage {
     });
   }
 
-  /** Lets time pass, as a part of the scene's story. Throws when the scene ends. */
+  /** Lets time pass, as a part of the scenario's story. Throws when the scenario ends. */
   pass(ms: number): Promise<void> {
     return sleep(ms, undefined, { signal: this.#ending.signal });
   }
 
-  /** Runs a task beside the script. The end of the scene waits for it. */
+  /** Runs a task beside the script. The end of the scenario waits for it. */
   meanwhile(task: () => Promise<void>): void {
     this.#tasks.push(
       task().catch((error: unknown) => {
@@ -160,7 +160,7 @@ export class Stage {
     });
   }
 
-  /** Throws when the scene has not gone as its script says. Its truth would be unknown then. */
+  /** Throws when the scenario has not gone as its script says. Its truth would be unknown then. */
   check(): void {
     if (this.#failures.length > 0) throw this.#failures[0];
     const ended = this.#applications.find((started) => started.exit && !this.#expectedToEnd.has(started));

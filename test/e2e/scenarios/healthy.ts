@@ -1,7 +1,7 @@
-/** The scenes in which an application is healthy, but odd. */
+/** The scenarios in which an application is healthy, but odd. */
 import type { Settings } from './applications.ts';
 import type { Stage } from './environment.ts';
-import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scenario.ts';
+import { BYSTANDER, CLIENT, GROUP, on, type Scenario, TOPIC } from './scenario.ts';
 
 const NO_COMMITS = { commitEvery: 1_000_000 };
 
@@ -29,7 +29,7 @@ const rolls = (members: readonly Settings[]) => async (stage: Stage) => {
   }
 };
 
-export const HEALTHY: readonly Scene[] = [
+export const HEALTHY: readonly Scenario[] = [
   {
     name: 'slow-but-keeps-up',
     ...on('kafkajs', 'classic', 1, 1),

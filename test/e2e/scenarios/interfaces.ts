@@ -1,4 +1,4 @@
-/** Plays a scene, and asks every front of ottla about its groups. */
+/** Plays a scenario, and asks every front of ottla about its groups. */
 import type { Diagnosis, Finding } from '../../../src/admin/doctor/types.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { topicOverviewJson } from '../../../src/admin/inspect/topic-overview.ts';
@@ -9,7 +9,7 @@ import { ottla } from '../../support/processes.ts';
 import type { Stage } from './environment.ts';
 import { described, falsehoodsIn, falsehoodsOf, gapsOf, statusAt } from './oracle.ts';
 import { groupsOf, type Moment, play } from './recording.ts';
-import { GROUP, type Scene, type Trouble } from './scenario.ts';
+import { GROUP, type Scenario, type Trouble } from './scenario.ts';
 
 /** The time in which the verdict must come, and all fronts must agree. */
 const PATIENCE_MS = 150_000;
@@ -132,15 +132,15 @@ function disagreementsAt(
   return found.length === 0 ? [] : [...found, `ottla doctor says: ${model.sentence}`];
 }
 
-/** Runs the command of a verdict. No name in a scene needs quotes. */
+/** Runs the command of a verdict. No name in a scenario needs quotes. */
 async function failuresOf(command: string | null | undefined): Promise<string[]> {
   if (!command) return ['the verdict offers no command'];
   const { code, stderr } = await ottla('ottla', command.split(' ').slice(1));
   return code === 0 ? [] : [`${command} ends with ${code}: ${stderr}`];
 }
 
-/** Watches a healthy scene for its whole time, and a troubled one until all fronts name the trouble. Returns the complaints. */
-export async function playLive(scene: Scene): Promise<string[]> {
+/** Watches a healthy scenario for its whole time, and a troubled one until all fronts name the trouble. Returns the complaints. */
+export async function playLive(scenario: Scenario): Promise<string[]> {
   const complaints = new Set<string>();
   let disagreements: string[] = [];
   let offered: string | null | undefined;
@@ -154,29 +154,29 @@ export async function playLive(scene: Scene): Promise<string[]> {
       return last !== undefined && gapsOf(statusAt(last), trouble).length === 0;
     };
     // A look starts two processes. So the first one waits until the evidence shows the trouble.
-    while (scene.trouble !== undefined && !isNamed(scene.trouble) && isWithin(PATIENCE_MS)) await stage.pass(500);
+    while (scenario.trouble !== undefined && !isNamed(scenario.trouble) && isWithin(PATIENCE_MS)) await stage.pass(500);
     for (;;) {
       disagreements = [];
-      for (const group of groupsOf(scene)) {
-        const trouble = group === GROUP ? scene.trouble : undefined;
+      for (const group of groupsOf(scenario)) {
+        const trouble = group === GROUP ? scenario.trouble : undefined;
         const answers = await look(stage, group);
         if (trouble !== undefined) offered = answers.verdicts['ottla doctor']?.command;
-        for (const falsehood of falsehoodsAt(answers, trouble, group === GROUP ? scene.finds : undefined))
+        for (const falsehood of falsehoodsAt(answers, trouble, group === GROUP ? scenario.finds : undefined))
           complaints.add(falsehood);
         disagreements.push(...disagreementsAt(answers, trouble));
       }
       stage.check();
-      const isOver = scene.trouble !== undefined || !isWithin(scene.seconds * 1000);
+      const isOver = scenario.trouble !== undefined || !isWithin(scenario.seconds * 1000);
       if ((isOver && disagreements.length === 0) || !isWithin(PATIENCE_MS)) return;
       await stage.pass(isOver ? 1000 : BETWEEN_LOOKS_MS);
     }
   }
 
-  const moments = await play(scene, async (stage, sofar) => {
+  const moments = await play(scenario, async (stage, sofar) => {
     await watch(stage, sofar);
     // The command may end the trouble.
     storyLength = sofar.length;
-    if (scene.trouble !== undefined) for (const failure of await failuresOf(offered)) complaints.add(failure);
+    if (scenario.trouble !== undefined) for (const failure of await failuresOf(offered)) complaints.add(failure);
   });
-  return [...falsehoodsIn(scene, moments.slice(0, storyLength)), ...complaints, ...disagreements];
+  return [...falsehoodsIn(scenario, moments.slice(0, storyLength)), ...complaints, ...disagreements];
 }

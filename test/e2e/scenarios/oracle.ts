@@ -1,9 +1,9 @@
-/** Holds statuses against the truth of a scene. Each function returns its complaints in words. */
+/** Holds statuses against the truth of a scenario. Each function returns its complaints in words. */
 
 import { groupStatusOf } from '../../../src/admin/inspect/status/group-status.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Moment } from './recording.ts';
-import { GROUP, type Scene, TOPIC, type Trouble } from './scenario.ts';
+import { GROUP, type Scenario, TOPIC, type Trouble } from './scenario.ts';
 
 /** These kinds accuse an application, also in a note. */
 const ACCUSING_KINDS: readonly GroupStatus['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];
@@ -46,11 +46,11 @@ export const described = ({ kind, severity, client, place, sentence }: GroupStat
   `${kind}, ${severity}, client ${client}, place ${place && `${place.topic}-${place.partition} at ${place.offset}`}: ${sentence}`;
 
 /** Complains of each untrue status. A complaint that lasts is made once, with its first and last second. */
-export function falsehoodsIn(scene: Scene, moments: readonly Moment[]): string[] {
+export function falsehoodsIn(scenario: Scenario, moments: readonly Moment[]): string[] {
   const found = new Map<string, { first: Moment; lastSecond: number }>();
   for (const moment of moments) {
     const status = statusAt(moment);
-    const trouble = moment.group === GROUP && moment.isTroubled ? scene.trouble : undefined;
+    const trouble = moment.group === GROUP && moment.isTroubled ? scenario.trouble : undefined;
     for (const falsehood of falsehoodsOf(status, trouble)) {
       const complaint = `${falsehood} (${status.kind}) for ${moment.group}`;
       found.set(complaint, { first: found.get(complaint)?.first ?? moment, lastSecond: moment.second });
@@ -63,8 +63,8 @@ export function falsehoodsIn(scene: Scene, moments: readonly Moment[]): string[]
 }
 
 /** Checks a whole recording: nothing untrue at any moment, and the trouble named at the end. */
-export function checkRecording(scene: Scene, moments: readonly Moment[]): string[] {
-  const { trouble } = scene;
+export function checkRecording(scenario: Scenario, moments: readonly Moment[]): string[] {
+  const { trouble } = scenario;
   const last = moments.filter(({ group }) => group === GROUP).slice(-LAST_MOMENTS);
   if (last.length < LAST_MOMENTS) return ['the recording is too short'];
   const gaps = last.flatMap((moment) => {
@@ -72,5 +72,5 @@ export function checkRecording(scene: Scene, moments: readonly Moment[]): string
     const missing = trouble === undefined ? [] : gapsOf(status, trouble);
     return missing.length === 0 ? [] : `${missing.join(', ')} in the second ${moment.second}: ${described(status)}`;
   });
-  return [...falsehoodsIn(scene, moments), ...gaps.slice(-1)];
+  return [...falsehoodsIn(scenario, moments), ...gaps.slice(-1)];
 }

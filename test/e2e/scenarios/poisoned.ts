@@ -1,5 +1,5 @@
-/** The scenes in which an application stands still or crashes. */
-import { BYSTANDER, CLIENT, on, type Scene } from './scenario.ts';
+/** The scenarios in which an application stands still or crashes. */
+import { BYSTANDER, CLIENT, on, type Scenario } from './scenario.ts';
 import {
   crashes,
   DEFAULT_CLIENT_ID,
@@ -11,7 +11,7 @@ import {
   SHORT_SESSION,
 } from './scripts.ts';
 
-const STANDING: Scene[] = [
+const STANDING: Scenario[] = [
   {
     name: 'hangs-kafkajs',
     ...on('kafkajs', 'classic', 1, 1),
@@ -145,7 +145,7 @@ const STANDING: Scene[] = [
   },
 ];
 
-const CRASHING: Scene[] = [
+const CRASHING: Scenario[] = [
   {
     name: 'crashes-and-closes',
     ...on('librdkafka', 'classic', 1, 1),
@@ -250,4 +250,4 @@ const CRASHING: Scene[] = [
   },
 ];
 
-export const POISONED: readonly Scene[] = [...STANDING, ...CRASHING];
+export const POISONED: readonly Scenario[] = [...STANDING, ...CRASHING];

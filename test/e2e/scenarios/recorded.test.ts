@@ -1,18 +1,18 @@
-/** Goal: the status on each recorded second of each scene is true, and names the trouble in the end. */
+/** Goal: the status on each recorded second of each scenario is true, and names the trouble in the end. */
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { statusFindings } from '../../../src/admin/doctor/rules/group-status.ts';
 import type { PartitionEvidence } from '../../../src/admin/inspect/status/types.ts';
 import { checkRecording, statusAt } from './oracle.ts';
 import { type Moment, RECORDINGS, readRecording } from './recording.ts';
-import { SCENES, sceneNamed } from './table.ts';
+import { SCENARIOS, scenarioNamed } from './table.ts';
 
-test.each(SCENES)('the statuses on $name are true', (scene) => {
-  expect(checkRecording(scene, readRecording(scene))).toEqual([]);
+test.each(SCENARIOS)('the statuses on $name are true', (scenario) => {
+  expect(checkRecording(scenario, readRecording(scenario))).toEqual([]);
 });
 
-test('each recording belongs to a scene', () => {
-  expect(readdirSync(RECORDINGS).sort()).toEqual(SCENES.map(({ name }) => `${name}.json.br`).sort());
+test('each recording belongs to a scenario', () => {
+  expect(readdirSync(RECORDINGS).sort()).toEqual(SCENARIOS.map(({ name }) => `${name}.json.br`).sort());
 });
 
 test.each([
@@ -22,11 +22,11 @@ test.each([
   ['hangs-kafkajs', 'pauses-a-partition-java', 'a wrong place'],
   ['hangs-kafkajs', 'one-of-two-groups-hangs', 'a wrong client'],
 ])('the truth of %s refuses the recording of %s as %s', (truth, recording, complaint) => {
-  expect(checkRecording(sceneNamed(truth), readRecording(sceneNamed(recording))).join('\n')).toContain(complaint);
+  expect(checkRecording(scenarioNamed(truth), readRecording(scenarioNamed(recording))).join('\n')).toContain(complaint);
 });
 
 test('with auto-commit, the last record of a quiet partition in the last commit is the first suspect', () => {
-  const [moment] = readRecording(sceneNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
+  const [moment] = readRecording(scenarioNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
   const { evidence } = moment;
   const busy = evidence.partitions.find(({ committed }) => committed === 21) as PartitionEvidence;
   const commitHistory = busy.commitHistory.slice(-1).map(([timeMs]) => [timeMs, 4] as const);
@@ -49,7 +49,7 @@ test.each([
   [[4000], false],
   [[5000, 8000], false],
 ])('commits at %j ms after the connection to the coordinator look automatic: %s', (delaysMs, isAutomatic) => {
-  const [moment] = readRecording(sceneNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
+  const [moment] = readRecording(scenarioNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
   const { evidence } = moment;
   const connectedMs = evidence.history?.sessions[0]?.connectedMs ?? 0;
   const commitHistory = delaysMs.map((ms, i) => [connectedMs + ms, 22 - delaysMs.length + i] as const);
@@ -65,7 +65,7 @@ test.each([
   ['pauses-a-partition-java', '--offset 8 --max 1', ['group-stands-still']],
   ['crashes-and-closes', '--offset 20 --max 1', ['member-crashes']],
 ])('at the end of %s, the command has %s, and the doctor finds %s', (name, options, rules) => {
-  const findings = readRecording(sceneNamed(name))
+  const findings = readRecording(scenarioNamed(name))
     .slice(-1)
     .flatMap((moment) => statusFindings(statusAt(moment), moment.evidence.nowMs));
   expect(findings.map(({ rule }) => rule)).toEqual(rules);
@@ -76,7 +76,7 @@ test.each([
   [1, 'A rebalance does not complete.'],
   [5000, 'which is still processing records.'],
 ])('without sequence numbers, a rebalance that began %i ms after a member joined: %s', (laterMs, cause) => {
-  const [moment] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
+  const [moment] = readRecording(scenarioNamed('hangs-kafkajs')).slice(-1) as [Moment];
   const { history, partitions, nowMs } = moment.evidence;
   const sessions = history?.sessions.map((life) => ({ ...life, joinedMs: nowMs, rejoinedMs: 0 })) ?? [];
   const evidence = {
@@ -92,7 +92,7 @@ test.each([
 test.each(['hangs-past-its-session', 'exceeds-poll-interval-java', 'bursts'])(
   'in %s, a group is not stopped when its member joins between the reads of the members and of the history',
   (name) => {
-    const moment = readRecording(sceneNamed(name)).find(({ evidence }) => evidence.members.length > 0) as Moment;
+    const moment = readRecording(scenarioNamed(name)).find(({ evidence }) => evidence.members.length > 0) as Moment;
     const partitions = moment.evidence.partitions.map((partition) => ({ ...partition, memberId: null }));
     const evidence = { ...moment.evidence, state: 'Empty', members: [], partitions };
     expect(statusAt({ ...moment, evidence })).toMatchObject({ kind: 'unknown', severity: 'note' });

@@ -2,7 +2,7 @@ import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Library, Protocol } from './applications.ts';
 import type { Stage } from './environment.ts';
 
-/** The names that all scenes use. */
+/** The names that all scenarios use. */
 export const TOPIC = 'orders';
 export const GROUP = 'billing';
 export const CLIENT = 'worker';
@@ -16,7 +16,7 @@ export interface Place {
 
 type Kind = GroupStatus['kind'];
 
-/** The truth about a troubled scene. It follows from the scene's script, never from a status. */
+/** The truth about a troubled scenario. It follows from the scenario's script, never from a status. */
 export interface Trouble {
   /** The right kinds of status. There are two only where both describe the trouble. */
   readonly kinds: readonly Kind[];
@@ -32,7 +32,7 @@ export interface Trouble {
   readonly mentions?: string;
 }
 
-export interface Scene {
+export interface Scenario {
   readonly name: string;
   readonly library: Library;
   readonly protocol: Protocol;
@@ -41,18 +41,18 @@ export interface Scene {
   readonly likeKafka?: true;
   /** The place of the poison record. The trouble begins when an application meets it. */
   readonly poison?: Place;
-  /** Undefined for a healthy scene. */
+  /** Undefined for a healthy scenario. */
   readonly trouble?: Trouble;
   readonly hasBystander?: true;
-  /** A rule of the doctor that is right to warn about this scene, although its group works. */
+  /** A rule of the doctor that is right to warn about this scenario, although its group works. */
   readonly finds?: string;
-  /** The time for which the scene is recorded after its script has returned. */
+  /** The time for which the scenario is recorded after its script has returned. */
   readonly seconds: number;
-  /** Sets the scene up. The script of a troubled scene returns when the trouble has begun. */
+  /** Sets the scenario up. The script of a troubled scenario returns when the trouble has begun. */
   script(stage: Stage): Promise<unknown>;
 }
 
-/** The columns that every scene has. */
+/** The columns that every scenario has. */
 export function on(library: Library, protocol: Protocol, brokers: 1 | 3, partitions: number) {
   return { library, protocol, brokers, partitions };
 }

@@ -1,4 +1,4 @@
-/** The scripts and settings that several troubled scenes share. */
+/** The scripts and settings that several troubled scenarios share. */
 import type { Settings } from './applications.ts';
 import { LONG_SESSION_MS, type Stage } from './environment.ts';
 import type { Place } from './scenario.ts';

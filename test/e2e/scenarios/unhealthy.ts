@@ -1,7 +1,7 @@
-/** The scenes in which an application has a trouble that no record causes. */
+/** The scenarios in which an application has a trouble that no record causes. */
 import { Partitioners } from 'kafkajs';
 import { ottla } from '../../support/processes.ts';
-import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scenario.ts';
+import { BYSTANDER, CLIENT, GROUP, on, type Scenario, TOPIC } from './scenario.ts';
 import {
   DEFAULT_CLIENT_ID,
   hasVisitor,
@@ -13,7 +13,7 @@ import {
   stops,
 } from './scripts.ts';
 
-const REBALANCING: Scene[] = [
+const REBALANCING: Scenario[] = [
   {
     // Each batch takes too long, so its commit fails and it comes again. The Java client tells the broker why it leaves.
     name: 'exceeds-poll-interval-java',
@@ -71,7 +71,7 @@ const REBALANCING: Scene[] = [
   },
 ];
 
-const DEAD: Scene[] = [
+const DEAD: Scenario[] = [
   {
     name: 'killed-java',
     ...on('java', 'consumer', 3, 3),
@@ -99,7 +99,7 @@ const DEAD: Scene[] = [
   },
 ];
 
-const WAITING: Scene[] = [
+const WAITING: Scenario[] = [
   {
     name: 'falls-behind-librdkafka',
     ...on('librdkafka', 'classic', 1, 1),
@@ -181,4 +181,4 @@ const WAITING: Scene[] = [
   },
 ];
 
-export const TROUBLED: readonly Scene[] = [...REBALANCING, ...DEAD, ...WAITING];
+export const TROUBLED: readonly Scenario[] = [...REBALANCING, ...DEAD, ...WAITING];

@@ -7,10 +7,10 @@ import { type Library, NEEDED_PROGRAMS, type Protocol } from '../../scenarios/ap
 import { Stage } from '../../scenarios/environment.ts';
 import { playLive } from '../../scenarios/interfaces.ts';
 import { on, TOPIC } from '../../scenarios/scenario.ts';
-import { SCENES, sceneNamed } from '../../scenarios/table.ts';
+import { SCENARIOS, scenarioNamed } from '../../scenarios/table.ts';
 
 /** These have the three libraries, both protocols, and one broker and three. */
-const FEW_SCENES = ['hangs-kafkajs', 'crashes-and-closes', 'killed-java', 'short-lived-admin-clients'];
+const FEW_SCENARIOS = ['hangs-kafkajs', 'crashes-and-closes', 'killed-java', 'short-lived-admin-clients'];
 const ROUNDS = IS_FULL_RUN ? 10 : 3;
 const CLIENTS: [Library, Protocol][] = [
   ['java', 'consumer'],
@@ -21,10 +21,10 @@ const CLIENTS: [Library, Protocol][] = [
 ];
 
 describe.skipIf(isMissing(...NEEDED_PROGRAMS)).concurrent('real applications', { timeout: 400_000 }, () => {
-  test.for(IS_FULL_RUN ? SCENES : FEW_SCENES.map(sceneNamed))(
+  test.for(IS_FULL_RUN ? SCENARIOS : FEW_SCENARIOS.map(scenarioNamed))(
     'every interface is right about $name',
-    async (scene, { expect }) => {
-      expect(await playLive(scene)).toEqual([]);
+    async (scenario, { expect }) => {
+      expect(await playLive(scenario)).toEqual([]);
     },
   );
 

@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** The application of the scenes for the Java client. ../applications.ts describes its arguments and its output. */
+/** The application of the scenarios for the Java client. ../applications.ts describes its arguments and its output. */
 public class Application {
     static final Map<String, String> arguments = new HashMap<>();
     static final Map<TopicPartition, OffsetAndMetadata> uncommitted = new HashMap<>();

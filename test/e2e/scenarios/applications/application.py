@@ -1,4 +1,4 @@
-"""The application of the scenes for librdkafka. ../applications.ts describes its arguments and its output."""
+"""The application of the scenarios for librdkafka. ../applications.ts describes its arguments and its output."""
 
 import os
 import signal

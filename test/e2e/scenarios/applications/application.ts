@@ -1,4 +1,4 @@
-/** The application of the scenes for kafkajs. ../applications.ts describes its arguments and its output. */
+/** The application of the scenarios for kafkajs. ../applications.ts describes its arguments and its output. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs';
 

@@ -55,20 +55,20 @@ class Peer implements MemoryAccountOwner {
   }
 }
 
-function scene(limitBytes = 100 * MB) {
+function setUp(limitBytes = 100 * MB) {
   const clock = new ManualClock();
   const memory = new NetworkMemory(limitBytes, clock);
   return { clock, memory, peer: () => new Peer(memory, clock) };
 }
 
 test('a thousand connections that use their whole share leave memory for more', () => {
-  const { memory, peer } = scene(512 * MB);
+  const { memory, peer } = setUp(512 * MB);
   for (let i = 0; i < 1000; i++) peer().answer(memory.fairShareBytes);
   expect(memory.usedBytes).toBeLessThan(500 * MB);
 });
 
 test('small requests are read however much memory others use', () => {
-  const { memory, peer } = scene();
+  const { memory, peer } = setUp();
   while (memory.usedBytes < 99 * MB) peer().answer(3 * MB);
   const newcomer = peer();
   newcomer.receive(60_000);
@@ -76,7 +76,7 @@ test('small requests are read however much memory others use', () => {
 });
 
 test('large requests are read one after another, the smallest first, when half of the memory is in use', () => {
-  const { memory, peer } = scene();
+  const { memory, peer } = setUp();
   const [first, large, small] = [peer(), peer(), peer()];
   first.receive(50 * MB);
   large.receive(20 * MB);
@@ -91,7 +91,7 @@ test('large requests are read one after another, the smallest first, when half o
 });
 
 test('a large request that has stopped arriving is closed when another waits for memory', () => {
-  const { clock, peer } = scene();
+  const { clock, peer } = setUp();
   const [stuck, honest] = [peer(), peer()];
   stuck.receive(55 * MB);
   clock.advance(60_000);
@@ -107,7 +107,7 @@ test('a large request that has stopped arriving is closed when another waits for
 });
 
 test('a response may stay unread until another connection needs the memory, then for ten seconds', () => {
-  const { clock, peer } = scene();
+  const { clock, peer } = setUp();
   const paused = peer();
   paused.answer(55 * MB);
   clock.advance(3_600_000);
@@ -126,7 +126,7 @@ test('a response may stay unread until another connection needs the memory, then
 });
 
 test('above the limit, connections that have used the most memory for the longest time are closed', () => {
-  const { clock, memory, peer } = scene();
+  const { clock, memory, peer } = setUp();
   const idle = Array.from({ length: 4 }, () => peer());
   for (const one of idle) one.answer(20 * MB);
   clock.advance(5000);
@@ -141,7 +141,7 @@ test('above the limit, connections that have used the most memory for the longes
 });
 
 test('a large response that is sent at once closes no connection', () => {
-  const { clock, peer } = scene();
+  const { clock, peer } = setUp();
   const [other, quick] = [peer(), peer()];
   other.answer(60 * MB);
   quick.answer(50 * MB);

@@ -5,7 +5,7 @@ import { RequestScheduler } from '../../../../src/server/broker/listeners/reques
 import { ManualClock } from '../../../support/clock.ts';
 
 /** Creates turns with a clock that also advances while work runs. */
-function scene() {
+function setUp() {
   const clock = new ManualClock();
   let workedMs = 0;
   const turns = new RequestScheduler({
@@ -22,7 +22,7 @@ function scene() {
 }
 
 test('a turn is over after five milliseconds of slow work; the next turn starts at zero', () => {
-  const { turns, nextTurn } = scene();
+  const { turns, nextTurn } = setUp();
   turns.recordTime(4);
   expect(turns.isBudgetExhausted).toBe(false);
   turns.recordTime(1);
@@ -32,7 +32,7 @@ test('a turn is over after five milliseconds of slow work; the next turn starts 
 });
 
 test('waiting work runs in order, at least one piece per turn, and more while there is time', () => {
-  const { turns, done, work, nextTurn, clock } = scene();
+  const { turns, done, work, nextTurn, clock } = setUp();
   for (const [name, ms] of [100, 3, 3, 3].entries()) turns.enqueue(work(name, ms));
   nextTurn();
   expect(done).toEqual([0]);
@@ -45,7 +45,7 @@ test('waiting work runs in order, at least one piece per turn, and more while th
 });
 
 test('waiting work lets new connections go first, but only for a limited number of turns', () => {
-  const { turns, done, work, nextTurn } = scene();
+  const { turns, done, work, nextTurn } = setUp();
   turns.enqueue(work(1, 5));
   turns.enqueue(work(2, 5));
   for (let i = 0; i < 63; i++) {
@@ -62,7 +62,7 @@ test('waiting work lets new connections go first, but only for a limited number 
 });
 
 test('slow and fast work alternate, so that fast work does not wait for all the slow work', () => {
-  const { turns, done, work, nextTurn } = scene();
+  const { turns, done, work, nextTurn } = setUp();
   for (const name of [10, 11, 12]) turns.enqueue(work(name, 10), 10);
   for (const name of [1, 2, 3]) turns.enqueue(work(name, 5), 3);
   for (let i = 0; i < 6; i++) nextTurn();
@@ -70,7 +70,7 @@ test('slow and fast work alternate, so that fast work does not wait for all the 
 });
 
 test('after very slow work the next slow work waits for the same time, while fast work continues', () => {
-  const { turns, done, work, nextTurn, clock } = scene();
+  const { turns, done, work, nextTurn, clock } = setUp();
   turns.recordTime(200);
   nextTurn();
   expect([turns.mustWait(200), turns.mustWait(1)]).toEqual([true, false]);

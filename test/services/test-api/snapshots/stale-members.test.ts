@@ -11,7 +11,7 @@ import { type Protocol, ScriptedMember } from './scripted-member.ts';
 /** Long enough for a probe, and for the time after which a polled member counts. */
 const LONG_ENOUGH = { timeoutMs: 3000 };
 
-async function scene({ onTestFinished }: TestContext, protocol: Protocol) {
+async function setUp({ onTestFinished }: TestContext, protocol: Protocol) {
   const broker: Broker = await startBroker({ topics: ['news'] });
   const members: ScriptedMember[] = [];
   onTestFinished(async () => {
@@ -35,7 +35,7 @@ async function scene({ onTestFinished }: TestContext, protocol: Protocol) {
 
 describe.concurrent.each<Protocol>(['classic', 'consumer'])('with the %s protocol', (protocol) => {
   test('a member that nobody polls satisfies no wait, and the next consumer does', async (context) => {
-    const { broker, join } = await scene(context, protocol);
+    const { broker, join } = await setUp(context, protocol);
     const state = await broker.remember();
     (await join()).isPolled = false;
     await broker.restore(state, { keepMembers: true });
@@ -48,7 +48,7 @@ describe.concurrent.each<Protocol>(['classic', 'consumer'])('with the %s protoco
   });
 
   test('an application that has joined late satisfies the waits, and is probed only once', async (context) => {
-    const { broker, join } = await scene(context, protocol);
+    const { broker, join } = await setUp(context, protocol);
     const state = await broker.remember();
     const application = await join();
     for (let round = 0; round < 3; round++) {
@@ -59,7 +59,7 @@ describe.concurrent.each<Protocol>(['classic', 'consumer'])('with the %s protoco
   });
 
   test('a consumer that was starting before the test is not probed, because only tests may poll it', async (context) => {
-    const { broker, connect, join } = await scene(context, protocol);
+    const { broker, connect, join } = await setUp(context, protocol);
     const consumer = await connect();
     const state = await broker.remember();
     (await join(consumer)).isPolled = false;

@@ -17,7 +17,7 @@ import {
 import { until } from '../../../../support/wait.ts';
 import { nameOfTest } from './names.ts';
 
-interface Scene {
+interface Scenario {
   /** The name of the group, and of a topic with two partitions. */
   readonly name: string;
   readonly topicId: string;
@@ -30,7 +30,11 @@ interface Scene {
 const OTHER_TOPIC_ID = `${'x'.repeat(21)}A`;
 const GROUP_RESOURCE = 32;
 
-function compare(pair: BrokerPair, script: (scene: Scene) => Promise<void>, hidden: string[] = []): Promise<void> {
+function compare(
+  pair: BrokerPair,
+  script: (scenario: Scenario) => Promise<void>,
+  hidden: string[] = [],
+): Promise<void> {
   const name = nameOfTest('share');
   return expectSameRecording(
     pair,
@@ -87,7 +91,7 @@ export function shareGroupAnswers(pair: BrokerPair): void {
   test('groups of different kinds refuse each other', () => compare(pair, otherKinds));
 }
 
-async function stateRequests({ send, topicId }: Scene): Promise<void> {
+async function stateRequests({ send, topicId }: Scenario): Promise<void> {
   const state = (apiKey: number, version: number, ...partitions: Body[]) =>
     send(apiKey, version, { topics: [{ topicId, partitions }] });
   const batches = (...rows: number[][]) =>
@@ -136,7 +140,7 @@ async function stateRequests({ send, topicId }: Scene): Promise<void> {
   }
 }
 
-async function memberRequests({ send, name, initialized }: Scene): Promise<void> {
+async function memberRequests({ send, name, initialized }: Scenario): Promise<void> {
   const beat = (memberEpoch: number, body: Body = {}) => send(76, 1, { memberId: 'a', memberEpoch, ...body });
   const describe = () => send(77, 1, { groupIds: [name], includeAuthorizedOperations: true });
   const subscribedTopicNames = [name, 'no-such-topic'];
@@ -173,7 +177,7 @@ async function memberRequests({ send, name, initialized }: Scene): Promise<void>
   await describe();
 }
 
-async function offsetRequests({ send, name, topicId, initialized }: Scene): Promise<void> {
+async function offsetRequests({ send, name, topicId, initialized }: Scenario): Promise<void> {
   const topics = [
     { topicName: 'no-such-topic', partitions: [0] },
     // Apache Kafka retries for many seconds before it answers for a partition that does not exist.
@@ -202,7 +206,7 @@ async function offsetRequests({ send, name, topicId, initialized }: Scene): Prom
   await describe();
 }
 
-async function otherKinds({ send, name, initialized }: Scene): Promise<void> {
+async function otherKinds({ send, name, initialized }: Scenario): Promise<void> {
   const topics = [
     { name, topicName: name, partitions: [{ partitionIndex: 0 }, { partitionIndex: 1 }], partitionIndexes: [0] },
   ];

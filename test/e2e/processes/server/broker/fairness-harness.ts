@@ -62,7 +62,7 @@ export interface Waits {
 }
 
 /** A broker under test, and all its clients. */
-export class Scene {
+export class Scenario {
   readonly broker: ServedBroker;
   readonly #bystander: KafkaConnection;
   readonly #peers = new Set<Socket>();
@@ -75,13 +75,13 @@ export class Scene {
     this.#bystander = bystander;
   }
 
-  static async open(args: readonly string[]): Promise<Scene> {
+  static async open(args: readonly string[]): Promise<Scenario> {
     const broker = await serve(['--topic', QUIET_TOPIC, ...args], { env: FREES_AT_ONCE });
     const logsIn = WITH_LOGINS.every((arg) => args.includes(arg));
-    const scene = new Scene(broker, await connectBystander(broker, logsIn), logsIn);
+    const scenario = new Scenario(broker, await connectBystander(broker, logsIn), logsIn);
     // These rounds are not measured: the first record creates the partition's files, and the first requests are compiled.
-    await scene.bystander(100, 60_000);
-    return scene;
+    await scenario.bystander(100, 60_000);
+    return scenario;
   }
 
   get isOver(): boolean {

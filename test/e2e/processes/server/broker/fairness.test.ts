@@ -11,7 +11,7 @@ import { metadataRequest } from '../../../../../src/common/protocol/messages/03-
 import { saslHandshakeRequest } from '../../../../../src/common/protocol/messages/17-sasl-handshake.ts';
 import { apiVersionsRequest } from '../../../../../src/common/protocol/messages/18-api-versions.ts';
 import { saslAuthenticateRequest } from '../../../../../src/common/protocol/messages/36-sasl-authenticate.ts';
-import { fetchFrame, frame, Scene, WITH_LOGINS } from './fairness-harness.ts';
+import { fetchFrame, frame, Scenario, WITH_LOGINS } from './fairness-harness.ts';
 
 /** A bystander that waits so long is not served at all. */
 const PATIENCE_MS = 60_000;
@@ -35,8 +35,8 @@ interface Trouble {
   readonly what: string;
   /** Arguments of the broker. */
   readonly args?: readonly string[];
-  /** Resolves when the trouble has begun. It may go on until the scene is closed. */
-  begin(scene: Scene): Promise<unknown>;
+  /** Resolves when the trouble has begun. It may go on until the scenario is closed. */
+  begin(scenario: Scenario): Promise<unknown>;
 }
 
 function announced(sizeBytes: number): Buffer {
@@ -45,10 +45,10 @@ function announced(sizeBytes: number): Buffer {
   return size;
 }
 
-/** Repeats a step until the scene is closed. The pauses let the bystander work, which runs in this process, too. */
-function repeatStep(scene: Scene, step: () => void, everyMs = 10): void {
+/** Repeats a step until the scenario is closed. The pauses let the bystander work, which runs in this process, too. */
+function repeatStep(scenario: Scenario, step: () => void, everyMs = 10): void {
   const timer = setInterval(() => {
-    if (scene.isOver) clearInterval(timer);
+    if (scenario.isOver) clearInterval(timer);
     else step();
   }, everyMs);
 }
@@ -57,43 +57,43 @@ const TROUBLES: readonly Trouble[] = [
   {
     what: 'a dozen consumers do not read their large responses',
     args: ['--topic', 'large'],
-    async begin(scene) {
-      await scene.fill('large', 60);
-      await scene.sendFrom(12, Buffer.concat(Array<Buffer>(20).fill(fetchFrame('large'))));
+    async begin(scenario) {
+      await scenario.fill('large', 60);
+      await scenario.sendFrom(12, Buffer.concat(Array<Buffer>(20).fill(fetchFrame('large'))));
     },
   },
   {
     what: 'a thousand consumers do not read their responses',
     args: ['--topic', 'large'],
-    async begin(scene) {
-      await scene.fill('large', 8);
-      await scene.sendFrom(1000, fetchFrame('large'));
+    async begin(scenario) {
+      await scenario.fill('large', 8);
+      await scenario.sendFrom(1000, fetchFrame('large'));
     },
   },
   {
     what: 'a dozen requests of 100 MB are never completed',
-    async begin(scene) {
+    async begin(scenario) {
       const part = Buffer.alloc(8 * MIB);
-      await scene.sendFrom(12, announced(99 * MIB), ...Array<Buffer>(8).fill(part));
+      await scenario.sendFrom(12, announced(99 * MIB), ...Array<Buffer>(8).fill(part));
     },
   },
   {
     what: 'a hundred requests of 10 MB arrive at once and are never completed',
-    async begin(scene) {
-      await scene.sendFrom(100, announced(10 * MIB), Buffer.alloc(9 * MIB));
+    async begin(scenario) {
+      await scenario.sendFrom(100, announced(10 * MIB), Buffer.alloc(9 * MIB));
     },
   },
   {
     what: 'two thousand clients announce a request of 100 MB and never send it',
-    begin: (scene) => scene.sendFrom(2000, announced(99 * MIB), Buffer.alloc(100)),
+    begin: (scenario) => scenario.sendFrom(2000, announced(99 * MIB), Buffer.alloc(100)),
   },
   {
     what: 'requests arrive one byte at a time',
-    async begin(scene) {
+    async begin(scenario) {
       const request = frame(apiVersionsRequest, 3, {});
-      const peers = await scene.sendFrom(50);
+      const peers = await scenario.sendFrom(50);
       let at = 0;
-      repeatStep(scene, () => {
+      repeatStep(scenario, () => {
         for (const peer of peers) peer.write(request.subarray(at, at + 1));
         at = (at + 1) % request.length;
       });
@@ -101,52 +101,52 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     what: 'two hundred consumers wait for more bytes than the topic has',
-    async begin(scene) {
-      await scene.fill('quiet', 8);
-      await scene.sendFrom(200, fetchFrame('quiet', { minBytes: 10 * MIB }));
+    async begin(scenario) {
+      await scenario.fill('quiet', 8);
+      await scenario.sendFrom(200, fetchFrame('quiet', { minBytes: 10 * MIB }));
     },
   },
   {
     what: 'a thousand new consumers wait for more bytes than the topic has',
     args: ['--topic', 'large'],
-    async begin(scene) {
-      await scene.fill('large', 32);
-      await scene.sendFrom(1000, fetchFrame('large', { minBytes: 50 * MIB }));
+    async begin(scenario) {
+      await scenario.fill('large', 32);
+      await scenario.sendFrom(1000, fetchFrame('large', { minBytes: 50 * MIB }));
     },
   },
   {
     what: 'a hundred clients send many requests and do not read the responses',
-    async begin(scene) {
+    async begin(scenario) {
       const many = Buffer.concat(Array.from({ length: 20_000 }, () => frame(apiVersionsRequest, 3, {})));
-      await scene.sendFrom(100, many);
+      await scenario.sendFrom(100, many);
     },
   },
   {
     what: 'hundreds of clients request the metadata of thousands of partitions and do not read it',
     args: ['--topic', 'wide:2500'],
-    async begin(scene) {
-      await scene.sendFrom(500, Buffer.concat(Array<Buffer>(20).fill(frame(metadataRequest, 12, { topics: null }))));
+    async begin(scenario) {
+      await scenario.sendFrom(500, Buffer.concat(Array<Buffer>(20).fill(frame(metadataRequest, 12, { topics: null }))));
     },
   },
   {
     what: 'thousands of consumers wait for records of many partitions',
     args: ['--topic', 'many:100'],
-    begin: (scene) =>
-      scene.sendFrom(2000, frame(fetchRequest, 11, { maxWaitMs: 30_000, minBytes: 1, topics: MANY_PARTITIONS })),
+    begin: (scenario) =>
+      scenario.sendFrom(2000, frame(fetchRequest, 11, { maxWaitMs: 30_000, minBytes: 1, topics: MANY_PARTITIONS })),
   },
   {
     what: 'hundreds of consumers read large responses at a few KB per second',
     args: ['--topic', 'large'],
-    async begin(scene) {
-      await scene.fill('large', 8);
-      const peers = await scene.sendFrom(200, Buffer.concat(Array<Buffer>(20).fill(fetchFrame('large'))));
-      repeatStep(scene, () => peers.map((peer) => peer.read(Math.min(peer.readableLength, 64))));
+    async begin(scenario) {
+      await scenario.fill('large', 8);
+      const peers = await scenario.sendFrom(200, Buffer.concat(Array<Buffer>(20).fill(fetchFrame('large'))));
+      repeatStep(scenario, () => peers.map((peer) => peer.read(Math.min(peer.readableLength, 64))));
     },
   },
   {
     what: 'a dozen clients keep sending requests with 99,000 elements',
-    async begin(scene) {
-      for (const peer of await scene.sendFrom(12, WIDE_REQUEST, WIDE_REQUEST)) {
+    async begin(scenario) {
+      for (const peer of await scenario.sendFrom(12, WIDE_REQUEST, WIDE_REQUEST)) {
         // After each response, the next request follows.
         let answeredBytes = 0;
         peer.on('data', (chunk: Buffer) => {
@@ -161,53 +161,53 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     what: 'three hundred new clients send one request with 99,000 elements each',
-    begin: (scene) => scene.sendFrom(300, WIDE_REQUEST),
+    begin: (scenario) => scenario.sendFrom(300, WIDE_REQUEST),
   },
   {
     what: 'clients keep connecting and disconnecting',
-    begin: async (scene) => {
-      repeatStep(scene, () => {
-        if (scene.peerCount < 500) void scene.sendFrom(20).then((peers) => peers.map((peer) => peer.destroy()));
+    begin: async (scenario) => {
+      repeatStep(scenario, () => {
+        if (scenario.peerCount < 500) void scenario.sendFrom(20).then((peers) => peers.map((peer) => peer.destroy()));
       });
     },
   },
   {
     what: 'strangers stay silent, log in one byte at a time, send too much, and guess passwords',
     args: WITH_LOGINS,
-    async begin(scene) {
+    async begin(scenario) {
       const handshake = frame(saslHandshakeRequest, 1, { mechanism: 'PLAIN' });
       const guess = frame(saslAuthenticateRequest, 2, { authBytes: Buffer.from('\0bystander\0guess') });
-      await scene.sendFrom(500);
-      await scene.sendFrom(100, announced(99 * MIB), Buffer.alloc(MIB));
-      await scene.sendFrom(200, handshake, Buffer.concat(Array<Buffer>(1000).fill(guess)));
-      const slow = await scene.sendFrom(50, handshake, announced(500_000));
-      repeatStep(scene, () => slow.map((peer) => peer.write('x')));
+      await scenario.sendFrom(500);
+      await scenario.sendFrom(100, announced(99 * MIB), Buffer.alloc(MIB));
+      await scenario.sendFrom(200, handshake, Buffer.concat(Array<Buffer>(1000).fill(guess)));
+      const slow = await scenario.sendFrom(50, handshake, announced(500_000));
+      repeatStep(scenario, () => slow.map((peer) => peer.write('x')));
     },
   },
   {
     what: 'three thousand connections stay idle',
-    begin: (scene) => scene.sendFrom(3000),
+    begin: (scenario) => scenario.sendFrom(3000),
   },
 ];
 
-let scene: Scene | undefined;
+let scenario: Scenario | undefined;
 afterEach(async () => {
-  await scene?.close();
-  scene = undefined;
+  await scenario?.close();
+  scenario = undefined;
 });
 
 describe('an ordinary client is served while', () => {
   test.each(TROUBLES)('$what', async ({ what, args = [], begin }) => {
-    scene = await Scene.open([...LIMITS, ...args]);
-    const { broker } = scene;
+    scenario = await Scenario.open([...LIMITS, ...args]);
+    const { broker } = scenario;
     let mostMiB = 0;
-    const here = scene;
+    const here = scenario;
     const measure = (): void => {
       mostMiB = Math.max(mostMiB, here.residentMiB);
     };
     if (SHOWS_FIGURES) repeatStep(here, measure);
-    await begin(scene);
-    const waits = await scene.bystander(SECONDS * 1000, PATIENCE_MS);
+    await begin(scenario);
+    const waits = await scenario.bystander(SECONDS * 1000, PATIENCE_MS);
     if (SHOWS_FIGURES) process.stderr.write(`${what}: ${mostMiB.toFixed(0)} MiB ${JSON.stringify([...waits])}\n`);
     expect(broker.process.exit).toBeUndefined();
   });
