@@ -22,7 +22,7 @@ import { practice } from './harness.ts';
 const { start, connect, withTopic } = brokers();
 const { consume } = practice();
 
-const troubles = async (broker: Broker) =>
+const problems = async (broker: Broker) =>
   (await broker.doctor()).filter(({ severity, rule }) => severity !== 'note' && rule !== 'fault');
 
 function produce(connection: KafkaConnection, value: string | string[], acks = 1) {
@@ -41,7 +41,7 @@ test.each([1, 0])(
     const { broker, connection } = await withTopic({ config: { 'message.max.bytes': 1000 } });
     await produce(connection, 'x'.repeat(2000), acks).catch(() => {});
     await produce(await connect(broker), 'small');
-    const [finding, ...others] = await troubles(broker);
+    const [finding, ...others] = await problems(broker);
     expect([finding, others]).toMatchObject([
       { rule: 'client-refused', severity: 'problem', about: { client: 'raw', topic: 't' } },
       [],
@@ -51,7 +51,7 @@ test.each([1, 0])(
     );
     await expect(broker.waitForRecords('t', 2, { timeoutMs: 50 })).rejects.toThrow('MESSAGE_TOO_LARGE');
     await broker.clear();
-    expect(await troubles(broker)).toEqual([]);
+    expect(await problems(broker)).toEqual([]);
   },
 );
 
@@ -71,7 +71,7 @@ test.each([
       connection,
       Array.from({ length: count }, () => 'x'.repeat(1200 / count)),
     );
-    expect((await troubles(broker)).map(({ rule }) => rule)).toEqual(rules);
+    expect((await problems(broker)).map(({ rule }) => rule)).toEqual(rules);
   },
 );
 
@@ -80,7 +80,7 @@ test('a member that cannot join a group of another type is a finding after one r
   await consume(broker, 'g', 't');
   const join = { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] };
   await connection.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, join);
-  expect(await troubles(broker)).toMatchObject([{ sentence: expect.stringContaining('Group g is not a share group') }]);
+  expect(await problems(broker)).toMatchObject([{ sentence: expect.stringContaining('Group g is not a share group') }]);
 });
 
 test('the error of a fault is no finding, and a real one behind a fault is', async () => {
@@ -89,7 +89,7 @@ test('the error of a fault is no finding, and a real one behind a fault is', asy
   await broker.fault({ api: 'Produce', topic: 't', error: 'CORRUPT_MESSAGE', times: 1 });
   await broker.fault({ api: 'Produce', delayMs: 1 });
   for (const value of ['a', 'b', 'x'.repeat(2000)]) await produce(connection, value);
-  expect(await troubles(broker)).toMatchObject([{ sentence: expect.stringContaining('MESSAGE_TOO_LARGE') }]);
+  expect(await problems(broker)).toMatchObject([{ sentence: expect.stringContaining('MESSAGE_TOO_LARGE') }]);
 });
 
 test("the controller's refusal of a topic explains the search for it", async () => {
@@ -97,7 +97,7 @@ test("the controller's refusal of a topic explains the search for it", async () 
   const topics = [{ name: 'invoices', numPartitions: 1, replicationFactor: 0 }];
   await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 1000 });
   await search(connection, 'invoices');
-  const found = (await troubles(broker)).find(({ rule }) => rule === 'unknown-topic');
+  const found = (await problems(broker)).find(({ rule }) => rule === 'unknown-topic');
   expect(found?.sentence).toContain('Its creation was rejected with INVALID_REPLICATION_FACTOR');
 });
 
@@ -106,7 +106,7 @@ test('a request that closes its connection is a finding', async () => {
   // Produce version 99, correlation id 1, client id `new`.
   connection.socket.write(Buffer.from('\0\0\0\x0d\0\0\0\x63\0\0\0\x01\0\x03new', 'latin1'));
   await connection.closed;
-  expect(await troubles(broker)).toMatchObject([
+  expect(await problems(broker)).toMatchObject([
     { sentence: expect.stringMatching(/"new".*UNSUPPORTED_VERSION.*no version 99/) },
   ]);
 });
@@ -130,7 +130,7 @@ test('a rejected join and a rejected commit are the statuses of their groups, an
   };
   await commit('');
   await commit('x'.repeat(5000));
-  expect((await troubles(broker)).map(({ rule, sentence }) => `${rule}: ${sentence}`).sort()).toEqual([
+  expect((await problems(broker)).map(({ rule, sentence }) => `${rule}: ${sentence}`).sort()).toEqual([
     expect.stringMatching(/^group-refused: Group mixed rejects a member\. Client "raw".*INCONSISTENT_GROUP_PROTOCOL/),
     expect.stringMatching(/^group-refused: Group wordy cannot commit\. Client "raw".*OFFSET_METADATA_TOO_LARGE/),
   ]);
@@ -138,7 +138,7 @@ test('a rejected join and a rejected commit are the statuses of their groups, an
     'INCONSISTENT_GROUP_PROTOCOL',
   );
   await commit('');
-  expect(await troubles(broker)).toMatchObject([{ about: { group: 'mixed' } }]);
+  expect(await problems(broker)).toMatchObject([{ about: { group: 'mixed' } }]);
 });
 
 test('a transaction that has timed out is a finding, although one fencing is normal', async () => {
@@ -160,7 +160,7 @@ test('a transaction that has timed out is a finding, although one fencing is nor
     timeoutMs: 1000,
     topicData,
   });
-  expect(await troubles(broker)).toMatchObject([
+  expect(await problems(broker)).toMatchObject([
     { sentence: expect.stringMatching(/transactional id slow.*transaction\.timeout\.ms of 1\./) },
   ]);
 });
@@ -170,14 +170,14 @@ test('restore forgets refusals, and excuses an old client for the topic that it 
   const state = await broker.remember();
   await broker.produce('temporary', ['a']);
   await search(connection, 'missing');
-  expect(await troubles(broker)).toHaveLength(1);
+  expect(await problems(broker)).toHaveLength(1);
   await broker.restore(state);
   await search(connection, 'temporary');
   expect(await broker.doctor()).toEqual([]);
   await search(connection, 'missing');
   const next = Object.assign(await connect(broker), { clientId: 'next' });
   await search(next, 'temporary');
-  expect((await troubles(broker)).map(({ about }) => about)).toEqual([
+  expect((await problems(broker)).map(({ about }) => about)).toEqual([
     { client: 'raw', topic: 'missing' },
     { client: 'next', topic: 'temporary' },
   ]);
@@ -189,7 +189,7 @@ test('a client that asks quickly while its topic is being created is not warned 
   const { broker, connection } = await withTopic({ likeKafka: true, logger });
   const ask = () => connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: 'new' }] });
   await Promise.all(Array.from({ length: 10 }, ask));
-  expect([await troubles(broker), warnings.filter((line) => line.includes('does not exist'))]).toEqual([[], []]);
+  expect([await problems(broker), warnings.filter((line) => line.includes('does not exist'))]).toEqual([[], []]);
 });
 
 test('one write to a partition that a topic lacks is a finding, until the partition exists', async () => {
@@ -200,10 +200,10 @@ test('one write to a partition that a topic lacks is a finding, until the partit
   const sentence = expect.stringMatching(
     /Produce for topic t is rejected with UNKNOWN_TOPIC_OR_PARTITION.*has 1 partition.*not written/,
   );
-  expect(await troubles(broker)).toMatchObject([
+  expect(await problems(broker)).toMatchObject([
     { rule: 'client-refused', sentence, evidence: [expect.any(String), 'in t-2'] },
   ]);
   const alter = ['topics', 'alter', 't', '-p', '3', '-b', broker.bootstrapServers];
   expect((await ottla(alter)).code).toBe(0);
-  await expect.poll(() => troubles(broker)).toEqual([]);
+  await expect.poll(() => problems(broker)).toEqual([]);
 });

@@ -64,7 +64,7 @@ const SLIPS_IN_VALUES = [
 async function expectRefusal(line: string, sentence: string): Promise<void> {
   for (const isTerminal of [false, true]) {
     const { code, stdout, stderr: shown } = await run(line, { isTerminal });
-    // At a terminal, ottla's own commands put the remedy on a line of its own.
+    // At a terminal, ottla's own commands put the hint on a line of its own.
     const stderr = shown.replace(/\.\nT(ype|he) /, '; t$1 ').replace('.\nIt ', '. It ');
     expect({ line, code, stdout, stderr }).toEqual({
       line,

@@ -70,7 +70,7 @@ describe.each([0, 2])('transaction.version %d', (level) => {
   });
 
   test.each(['INVALID_RECORD', 'MESSAGE_TOO_LARGE'])(
-    'a record that fails with %s forbids the commit; an abort mends it',
+    'a record that fails with %s forbids the commit; an abort fixes it',
     async (errorName) => {
       const { transactions, begin, send, committed } = await open(errorName, { 'max.request.size': '500' });
       await transactions.init();

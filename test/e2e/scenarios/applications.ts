@@ -19,7 +19,7 @@ export interface Settings {
   /** The number of records between two commits. Without it, the library commits by itself. */
   readonly commitEvery?: number;
   /** The reaction to a poison record. `kill` ends the process without a word to the broker. Only kafkajs has `throw`.
-   * Only librdkafka has `replay`, which goes back to the start once, and is no trouble. */
+   * Only librdkafka has `replay`, which goes back to the start once, and is no problem. */
   readonly onPoison?: 'hang' | 'seek' | 'pause' | 'close' | 'kill' | 'throw' | 'replay';
   /** The number of partitions to read with `assign()`. kafkajs cannot do that. */
   readonly assign?: number;

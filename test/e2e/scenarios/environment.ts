@@ -17,8 +17,8 @@ type Setting = Pick<Scenario, 'library' | 'protocol' | 'brokers' | 'partitions' 
 
 export class Stage {
   readonly kafka: Ottla.Broker | Ottla.RunningCluster;
-  /** True from the moment at which the trouble has begun. */
-  isTroubled = false;
+  /** True from the moment at which the problem has begun. */
+  isUnhealthy = false;
   readonly #setting: Setting;
   readonly #command: readonly string[];
   readonly #applications: BackgroundProcess[] = [];
@@ -64,7 +64,7 @@ export class Stage {
     });
     this.#applications.push(application);
     application.child.stdout.on('data', () => {
-      if (application.stdout.includes('poison')) this.isTroubled = true;
+      if (application.stdout.includes('poison')) this.isUnhealthy = true;
     });
     return application;
   }
@@ -130,10 +130,10 @@ export class Stage {
     return createKafka(this.kafka.bootstrapServers);
   }
 
-  untilTroubled(): Promise<boolean> {
+  untilUnhealthy(): Promise<boolean> {
     return until('an application meets the poison record', () => {
       this.check();
-      return this.isTroubled;
+      return this.isUnhealthy;
     });
   }
 

@@ -9,7 +9,7 @@ import { ottla } from '../../support/processes.ts';
 import type { Stage } from './environment.ts';
 import { described, falsehoodsIn, falsehoodsOf, gapsOf, statusAt } from './oracle.ts';
 import { groupsOf, type Moment, play } from './recording.ts';
-import { GROUP, type Scenario, type Trouble } from './scenario.ts';
+import { GROUP, type Problem, type Scenario } from './scenario.ts';
 
 /** The time in which the verdict must come, and all fronts must agree. */
 const PATIENCE_MS = 150_000;
@@ -76,11 +76,11 @@ async function look({ kafka }: Stage, group: string): Promise<Look> {
 /** The fronts answer at different moments, so their times and counts differ. */
 const wordsOf = (text: string): string => text.replace(/\d[\d,.]*\d|\d/g, 'N').toLowerCase();
 
-function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undefined, finds?: string): string[] {
+function falsehoodsAt({ verdicts, alarms, edge }: Look, problem: Problem | undefined, finds?: string): string[] {
   const untrue = Object.entries(verdicts).flatMap(([front, verdict]) =>
-    verdict ? falsehoodsOf(verdict, trouble).map((falsehood) => `${front}: ${falsehood}: ${described(verdict)}`) : [],
+    verdict ? falsehoodsOf(verdict, problem).map((falsehood) => `${front}: ${falsehood}: ${described(verdict)}`) : [],
   );
-  if (trouble !== undefined) return untrue;
+  if (problem !== undefined) return untrue;
   const isAlarmed = Boolean(edge?.stuck) || (edge?.verdict?.severity ?? 'note') !== 'note';
   return [
     ...untrue,
@@ -94,7 +94,7 @@ function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undef
 /** Returns how the fronts differ from `ottla doctor`, and what they still lack. */
 function disagreementsAt(
   { verdicts, alarms, findings: sentences, waitMessage, edge, exitCode }: Look,
-  trouble: Trouble | undefined,
+  problem: Problem | undefined,
 ): string[] {
   const model = verdicts['ottla doctor'];
   if (!model) return ['ottla doctor has no verdict'];
@@ -102,14 +102,14 @@ function disagreementsAt(
   const found: string[] = [];
   for (const [front, verdict] of Object.entries(verdicts)) {
     if (!verdict) found.push(`${front} has no verdict`);
-    if (!verdict || trouble === undefined) continue;
-    const gaps = gapsOf(verdict, trouble);
+    if (!verdict || problem === undefined) continue;
+    const gaps = gapsOf(verdict, problem);
     if (wordsOf(verdict.label) !== wordsOf(model.label) || wordsOf(verdict.sentence) !== words)
       gaps.push('other words');
     if (gaps.length > 0) found.push(`${front}: ${gaps.join(', ')}: ${described(verdict)}`);
   }
   // A healthy group changes between its quiet verdicts faster than the fronts can be asked.
-  if (trouble === undefined) return found;
+  if (problem === undefined) return found;
   // The doctor reports the skipped records of a verdict in a finding of their own.
   const [cause = '', skipped] = words.split(' it skipped ');
   if (skipped !== undefined && !sentences.some((sentence) => wordsOf(sentence).endsWith(` skipped ${skipped}`)))
@@ -139,7 +139,7 @@ async function failuresOf(command: string | null | undefined): Promise<string[]>
   return code === 0 ? [] : [`${command} ends with ${code}: ${stderr}`];
 }
 
-/** Watches a healthy scenario for its whole time, and a troubled one until all fronts name the trouble. Returns the complaints. */
+/** Watches a healthy scenario for its whole time, and an unhealthy one until all fronts name the problem. Returns the complaints. */
 export async function playLive(scenario: Scenario): Promise<string[]> {
   const complaints = new Set<string>();
   let disagreements: string[] = [];
@@ -149,24 +149,24 @@ export async function playLive(scenario: Scenario): Promise<string[]> {
   async function watch(stage: Stage, moments: readonly Moment[]): Promise<void> {
     const startMs = performance.now();
     const isWithin = (ms: number): boolean => performance.now() - startMs < ms;
-    const isNamed = (trouble: Trouble): boolean => {
+    const isNamed = (problem: Problem): boolean => {
       const last = moments.findLast(({ group }) => group === GROUP);
-      return last !== undefined && gapsOf(statusAt(last), trouble).length === 0;
+      return last !== undefined && gapsOf(statusAt(last), problem).length === 0;
     };
-    // A look starts two processes. So the first one waits until the evidence shows the trouble.
-    while (scenario.trouble !== undefined && !isNamed(scenario.trouble) && isWithin(PATIENCE_MS)) await stage.pass(500);
+    // A look starts two processes. So the first one waits until the evidence shows the problem.
+    while (scenario.problem !== undefined && !isNamed(scenario.problem) && isWithin(PATIENCE_MS)) await stage.pass(500);
     for (;;) {
       disagreements = [];
       for (const group of groupsOf(scenario)) {
-        const trouble = group === GROUP ? scenario.trouble : undefined;
+        const problem = group === GROUP ? scenario.problem : undefined;
         const answers = await look(stage, group);
-        if (trouble !== undefined) offered = answers.verdicts['ottla doctor']?.command;
-        for (const falsehood of falsehoodsAt(answers, trouble, group === GROUP ? scenario.finds : undefined))
+        if (problem !== undefined) offered = answers.verdicts['ottla doctor']?.command;
+        for (const falsehood of falsehoodsAt(answers, problem, group === GROUP ? scenario.finds : undefined))
           complaints.add(falsehood);
-        disagreements.push(...disagreementsAt(answers, trouble));
+        disagreements.push(...disagreementsAt(answers, problem));
       }
       stage.check();
-      const isOver = scenario.trouble !== undefined || !isWithin(scenario.seconds * 1000);
+      const isOver = scenario.problem !== undefined || !isWithin(scenario.seconds * 1000);
       if ((isOver && disagreements.length === 0) || !isWithin(PATIENCE_MS)) return;
       await stage.pass(isOver ? 1000 : BETWEEN_LOOKS_MS);
     }
@@ -174,9 +174,9 @@ export async function playLive(scenario: Scenario): Promise<string[]> {
 
   const moments = await play(scenario, async (stage, sofar) => {
     await watch(stage, sofar);
-    // The command may end the trouble.
+    // The command may end the problem.
     storyLength = sofar.length;
-    if (scenario.trouble !== undefined) for (const failure of await failuresOf(offered)) complaints.add(failure);
+    if (scenario.problem !== undefined) for (const failure of await failuresOf(offered)) complaints.add(failure);
   });
   return [...falsehoodsIn(scenario, moments.slice(0, storyLength)), ...complaints, ...disagreements];
 }

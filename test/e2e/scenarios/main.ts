@@ -30,7 +30,7 @@ async function replay(scenario: Scenario): Promise<string[]> {
   for (const moment of moments) {
     if (states.get(moment.group) === stateAt(moment)) continue;
     states.set(moment.group, stateAt(moment));
-    const truth = moment.isTroubled ? 'in trouble' : 'healthy';
+    const truth = moment.isTroubled ? 'unhealthy' : 'healthy';
     console.log(`  ${moment.second} s, ${truth}, ${moment.group}: ${described(statusAt(moment))}`);
   }
   return checkRecording(scenario, moments);

@@ -3,7 +3,7 @@
 import { groupStatusOf } from '../../../src/admin/inspect/status/group-status.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
 import type { Moment } from './recording.ts';
-import { GROUP, type Scenario, TOPIC, type Trouble } from './scenario.ts';
+import { GROUP, type Problem, type Scenario, TOPIC } from './scenario.ts';
 
 /** These kinds accuse an application, also in a note. */
 const ACCUSING_KINDS: readonly GroupStatus['kind'][] = ['standing', 'crashing', 'dead', 'falling-behind'];
@@ -16,29 +16,29 @@ export const statusAt = ({ evidence }: Moment): GroupStatus => groupStatusOf(evi
 
 const isQuiet = ({ severity, kind }: GroupStatus): boolean => severity === 'note' && !ACCUSING_KINDS.includes(kind);
 
-function isRightPlace({ place }: GroupStatus, trouble: Trouble): boolean {
-  const { partition, offset } = trouble.place ?? {};
+function isRightPlace({ place }: GroupStatus, problem: Problem): boolean {
+  const { partition, offset } = problem.place ?? {};
   return place?.topic === TOPIC && place.partition === partition && place.offset === offset;
 }
 
-/** Returns what a status says that is not true. `trouble` is undefined while all is well. */
-export function falsehoodsOf(status: GroupStatus, trouble: Trouble | undefined): string[] {
+/** Returns what a status says that is not true. `problem` is undefined while all is well. */
+export function falsehoodsOf(status: GroupStatus, problem: Problem | undefined): string[] {
   if (isQuiet(status)) return [];
-  if (trouble === undefined) return ['a false alarm'];
-  if (!trouble.kinds.includes(status.kind)) return trouble.passing?.includes(status.kind) ? [] : ['a wrong cause'];
-  const isWrongPlace = trouble.place !== undefined && status.place !== null && !isRightPlace(status, trouble);
-  const isWrongClient = trouble.client !== undefined && status.client !== null && status.client !== trouble.client;
+  if (problem === undefined) return ['a false alarm'];
+  if (!problem.kinds.includes(status.kind)) return problem.passing?.includes(status.kind) ? [] : ['a wrong cause'];
+  const isWrongPlace = problem.place !== undefined && status.place !== null && !isRightPlace(status, problem);
+  const isWrongClient = problem.client !== undefined && status.client !== null && status.client !== problem.client;
   return [...(isWrongPlace ? ['a wrong place'] : []), ...(isWrongClient ? ['a wrong client'] : [])];
 }
 
-/** Returns what a status still lacks to name the trouble. */
-export function gapsOf(status: GroupStatus, trouble: Trouble): string[] {
-  if (!trouble.kinds.includes(status.kind)) return [`not ${trouble.kinds.join(' or ')}`];
+/** Returns what a status still lacks to name the problem. */
+export function gapsOf(status: GroupStatus, problem: Problem): string[] {
+  if (!problem.kinds.includes(status.kind)) return [`not ${problem.kinds.join(' or ')}`];
   const gaps: string[] = [];
   if (status.severity === 'note') gaps.push('only a note');
-  if (trouble.place !== undefined && !trouble.mayLackPlace && status.place === null) gaps.push('no place');
-  if (trouble.client !== undefined && status.client === null) gaps.push('no client');
-  if (!status.sentence.includes(trouble.mentions ?? '')) gaps.push(`no word of ${trouble.mentions}`);
+  if (problem.place !== undefined && !problem.mayLackPlace && status.place === null) gaps.push('no place');
+  if (problem.client !== undefined && status.client === null) gaps.push('no client');
+  if (!status.sentence.includes(problem.mentions ?? '')) gaps.push(`no word of ${problem.mentions}`);
   return gaps;
 }
 
@@ -50,8 +50,8 @@ export function falsehoodsIn(scenario: Scenario, moments: readonly Moment[]): st
   const found = new Map<string, { first: Moment; lastSecond: number }>();
   for (const moment of moments) {
     const status = statusAt(moment);
-    const trouble = moment.group === GROUP && moment.isTroubled ? scenario.trouble : undefined;
-    for (const falsehood of falsehoodsOf(status, trouble)) {
+    const problem = moment.group === GROUP && moment.isTroubled ? scenario.problem : undefined;
+    for (const falsehood of falsehoodsOf(status, problem)) {
       const complaint = `${falsehood} (${status.kind}) for ${moment.group}`;
       found.set(complaint, { first: found.get(complaint)?.first ?? moment, lastSecond: moment.second });
     }
@@ -62,14 +62,14 @@ export function falsehoodsIn(scenario: Scenario, moments: readonly Moment[]): st
   );
 }
 
-/** Checks a whole recording: nothing untrue at any moment, and the trouble named at the end. */
+/** Checks a whole recording: nothing untrue at any moment, and the problem named at the end. */
 export function checkRecording(scenario: Scenario, moments: readonly Moment[]): string[] {
-  const { trouble } = scenario;
+  const { problem } = scenario;
   const last = moments.filter(({ group }) => group === GROUP).slice(-LAST_MOMENTS);
   if (last.length < LAST_MOMENTS) return ['the recording is too short'];
   const gaps = last.flatMap((moment) => {
     const status = statusAt(moment);
-    const missing = trouble === undefined ? [] : gapsOf(status, trouble);
+    const missing = problem === undefined ? [] : gapsOf(status, problem);
     return missing.length === 0 ? [] : `${missing.join(', ')} in the second ${moment.second}: ${described(status)}`;
   });
   return [...falsehoodsIn(scenario, moments), ...gaps.slice(-1)];

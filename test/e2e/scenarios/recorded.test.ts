@@ -1,4 +1,4 @@
-/** Goal: the status on each recorded second of each scenario is true, and names the trouble in the end. */
+/** Goal: the status on each recorded second of each scenario is true, and names the problem in the end. */
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { statusFindings } from '../../../src/admin/doctor/rules/group-status.ts';

@@ -12,6 +12,7 @@ export const RECORDINGS = join(repository, 'test/e2e/scenarios/recordings');
 export interface Moment {
   readonly second: number;
   readonly group: string;
+  /** True once the problem has begun. The recordings store this name. */
   readonly isTroubled: boolean;
   readonly evidence: GroupEvidence;
 }
@@ -49,13 +50,13 @@ export async function play(
       for (const group of groupsOf(scenario)) {
         const evidence = await evidenceOf(stage, group);
         const second = Math.round((performance.now() - startMs) / 1000);
-        if (evidence !== undefined) moments.push({ second, group, isTroubled: stage.isTroubled, evidence });
+        if (evidence !== undefined) moments.push({ second, group, isTroubled: stage.isUnhealthy, evidence });
       }
     });
     await scenario.script(stage);
     await watch(stage, moments);
     stage.check();
-    if (scenario.trouble === undefined && stage.handledCount === 0) throw new Error('no record was handled');
+    if (scenario.problem === undefined && stage.handledCount === 0) throw new Error('no record was handled');
     // The end kills the applications, which is no part of the scenario.
     return [...moments];
   } finally {

@@ -16,11 +16,11 @@ export interface Place {
 
 type Kind = GroupStatus['kind'];
 
-/** The truth about a troubled scenario. It follows from the scenario's script, never from a status. */
-export interface Trouble {
-  /** The right kinds of status. There are two only where both describe the trouble. */
+/** The truth about an unhealthy scenario. It follows from the scenario's script, never from a status. */
+export interface Problem {
+  /** The right kinds of status. There are two only where both describe the problem. */
   readonly kinds: readonly Kind[];
-  /** Other kinds that are true for a while, before the trouble can be known. */
+  /** Other kinds that are true for a while, before the problem can be known. */
   readonly passing?: readonly Kind[];
   /** The client id to name, if one client is the cause. */
   readonly client?: string;
@@ -39,16 +39,16 @@ export interface Scenario {
   readonly brokers: 1 | 3;
   readonly partitions: number;
   readonly likeKafka?: true;
-  /** The place of the poison record. The trouble begins when an application meets it. */
+  /** The place of the poison record. The problem begins when an application meets it. */
   readonly poison?: Place;
   /** Undefined for a healthy scenario. */
-  readonly trouble?: Trouble;
+  readonly problem?: Problem;
   readonly hasBystander?: true;
   /** A rule of the doctor that is right to warn about this scenario, although its group works. */
   readonly finds?: string;
   /** The time for which the scenario is recorded after its script has returned. */
   readonly seconds: number;
-  /** Sets the scenario up. The script of a troubled scenario returns when the trouble has begun. */
+  /** Sets the scenario up. The script of an unhealthy scenario returns when the problem has begun. */
   script(stage: Stage): Promise<unknown>;
 }
 

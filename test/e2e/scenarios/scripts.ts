@@ -1,4 +1,4 @@
-/** The scripts and settings that several troubled scenarios share. */
+/** The scripts and settings that several unhealthy scenarios share. */
 import type { Settings } from './applications.ts';
 import { LONG_SESSION_MS, type Stage } from './environment.ts';
 import type { Place } from './scenario.ts';
@@ -17,7 +17,7 @@ export const meetsPoison = (settings: Settings) => async (stage: Stage) => {
   await stage.write(1);
   await stage.startWorking(settings);
   stage.feed(4);
-  await stage.untilTroubled();
+  await stage.untilUnhealthy();
 };
 
 /** A supervisor starts the application again after each crash. */
@@ -25,7 +25,7 @@ export const crashes = (settings: Settings) => async (stage: Stage) => {
   await stage.write(30);
   stage.feed(2);
   stage.keepStarting({ commitEvery: 1, ...settings }, 2000);
-  await stage.untilTroubled();
+  await stage.untilUnhealthy();
 };
 
 /** The application is too slow from its start. */
@@ -33,7 +33,7 @@ export const isTooSlow = (backlog: number, perSecond: number, settings: Settings
   await stage.write(backlog);
   stage.feed(perSecond);
   await stage.start(settings).untilPrinted(/started/);
-  stage.isTroubled = true;
+  stage.isUnhealthy = true;
 };
 
 /** One member stays, and a second one comes and goes. */
@@ -44,10 +44,10 @@ export const hasVisitor = (stayMs: number) => async (stage: Stage) => {
     const visitor = stage.start({ 'client.id': 'visitor' });
     await visitor.untilPrinted(/started/);
     await stage.pass(stayMs);
-    stage.isTroubled = true;
+    stage.isUnhealthy = true;
     await stage.close(visitor);
   });
-  await stage.untilTroubled();
+  await stage.untilUnhealthy();
 };
 
 /** The last of the members is killed while all of them work. */
@@ -56,7 +56,7 @@ export const losesMember = (members: number, settings: Settings) => async (stage
   for (let i = 1; i < members; i++) await stage.startWorking(settings);
   const victim = await stage.startWorking(settings);
   await stage.pass(6000);
-  stage.isTroubled = true;
+  stage.isUnhealthy = true;
   await stage.kill(victim);
 };
 
@@ -64,6 +64,6 @@ export async function stops(stage: Stage): Promise<void> {
   stage.feed(4);
   const application = await stage.startWorking();
   await stage.pass(5000);
-  stage.isTroubled = true;
+  stage.isUnhealthy = true;
   await stage.close(application);
 }

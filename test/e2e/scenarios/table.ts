@@ -1,9 +1,9 @@
 import { HEALTHY } from './healthy.ts';
 import { POISONED } from './poisoned.ts';
 import type { Scenario } from './scenario.ts';
-import { TROUBLED } from './unhealthy.ts';
+import { UNHEALTHY } from './unhealthy.ts';
 
-export const SCENARIOS: readonly Scenario[] = [...POISONED, ...TROUBLED, ...HEALTHY];
+export const SCENARIOS: readonly Scenario[] = [...POISONED, ...UNHEALTHY, ...HEALTHY];
 
 export function scenarioNamed(name: string): Scenario {
   const scenario = SCENARIOS.find((candidate) => candidate.name === name);

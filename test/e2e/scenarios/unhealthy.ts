@@ -1,4 +1,4 @@
-/** The scenarios in which an application has a trouble that no record causes. */
+/** The scenarios in which an application has a problem that no record causes. */
 import { Partitioners } from 'kafkajs';
 import { ottla } from '../../support/processes.ts';
 import { BYSTANDER, CLIENT, GROUP, on, type Scenario, TOPIC } from './scenario.ts';
@@ -18,7 +18,7 @@ const REBALANCING: Scenario[] = [
     // Each batch takes too long, so its commit fails and it comes again. The Java client tells the broker why it leaves.
     name: 'exceeds-poll-interval-java',
     ...on('java', 'classic', 1, 1),
-    trouble: {
+    problem: {
       kinds: ['rebalancing', 'crashing'],
       passing: ['standing'],
       client: CLIENT,
@@ -31,7 +31,7 @@ const REBALANCING: Scenario[] = [
     // librdkafka gives no reason, but it leaves and joins again on the same connection.
     name: 'exceeds-poll-interval-librdkafka',
     ...on('librdkafka', 'consumer', 1, 1),
-    trouble: {
+    problem: {
       kinds: ['rebalancing', 'crashing'],
       passing: ['standing'],
       client: CLIENT,
@@ -44,28 +44,28 @@ const REBALANCING: Scenario[] = [
     // kafkajs sends heartbeats only between two records.
     name: 'works-longer-than-its-session',
     ...on('kafkajs', 'classic', 1, 1),
-    trouble: { kinds: ['rebalancing'], passing: ['standing'], client: CLIENT, mentions: 'session' },
+    problem: { kinds: ['rebalancing'], passing: ['standing'], client: CLIENT, mentions: 'session' },
     seconds: 50,
     script: isTooSlow(50, 1, { workMs: 8000, ...SHORT_SESSION }),
   },
   {
     name: 'storm-kafkajs',
     ...on('kafkajs', 'classic', 1, 4),
-    trouble: { kinds: ['rebalancing'], client: 'visitor' },
+    problem: { kinds: ['rebalancing'], client: 'visitor' },
     seconds: 60,
     script: hasVisitor(7000),
   },
   {
     name: 'storm-classic',
     ...on('librdkafka', 'classic', 1, 4),
-    trouble: { kinds: ['rebalancing'], client: 'visitor' },
+    problem: { kinds: ['rebalancing'], client: 'visitor' },
     seconds: 45,
     script: hasVisitor(3500),
   },
   {
     name: 'storm-consumer',
     ...on('librdkafka', 'consumer', 3, 4),
-    trouble: { kinds: ['rebalancing'], client: 'visitor' },
+    problem: { kinds: ['rebalancing'], client: 'visitor' },
     seconds: 45,
     script: hasVisitor(3500),
   },
@@ -75,21 +75,21 @@ const DEAD: Scenario[] = [
   {
     name: 'killed-java',
     ...on('java', 'consumer', 3, 3),
-    trouble: { kinds: ['dead'], client: CLIENT },
+    problem: { kinds: ['dead'], client: CLIENT },
     seconds: 25,
     script: losesMember(1, {}),
   },
   {
     name: 'one-of-two-twins-is-killed',
     ...on('kafkajs', 'classic', 1, 2),
-    trouble: { kinds: ['dead'], client: CLIENT },
+    problem: { kinds: ['dead'], client: CLIENT },
     seconds: 25,
     script: losesMember(2, LONG_SESSION),
   },
   {
     name: 'one-of-two-groups-is-killed',
     ...on('librdkafka', 'classic', 1, 2),
-    trouble: { kinds: ['dead'], client: 'rdkafka' },
+    problem: { kinds: ['dead'], client: 'rdkafka' },
     hasBystander: true,
     seconds: 25,
     async script(stage) {
@@ -103,7 +103,7 @@ const WAITING: Scenario[] = [
   {
     name: 'falls-behind-librdkafka',
     ...on('librdkafka', 'classic', 1, 1),
-    trouble: { kinds: ['falling-behind'], client: CLIENT },
+    problem: { kinds: ['falling-behind'], client: CLIENT },
     seconds: 45,
     script: isTooSlow(1, 10, { workMs: 200 }),
   },
@@ -111,7 +111,7 @@ const WAITING: Scenario[] = [
     // The batches of kafkajs grow with the lag, and it commits only at the end of each.
     name: 'falls-behind-kafkajs',
     ...on('kafkajs', 'classic', 1, 1),
-    trouble: { kinds: ['falling-behind'], client: CLIENT },
+    problem: { kinds: ['falling-behind'], client: CLIENT },
     seconds: 60,
     script: isTooSlow(1, 8, { workMs: 200 }),
   },
@@ -119,14 +119,14 @@ const WAITING: Scenario[] = [
     // The Java client hands out all fetched records of one partition before those of the next.
     name: 'falls-behind-one-partition-at-a-time',
     ...on('java', 'classic', 3, 3),
-    trouble: { kinds: ['falling-behind'], client: CLIENT },
+    problem: { kinds: ['falling-behind'], client: CLIENT },
     seconds: 55,
     script: isTooSlow(600, 20, { workMs: 100, commitEvery: 10, 'max.poll.records': 10 }),
   },
   {
     name: 'falls-behind-in-one-partition',
     ...on('librdkafka', 'consumer', 1, 2),
-    trouble: { kinds: ['falling-behind'], client: CLIENT, mentions: 'more members do not help' },
+    problem: { kinds: ['falling-behind'], client: CLIENT, mentions: 'more members do not help' },
     seconds: 45,
     async script(stage) {
       await stage.write(2);
@@ -135,13 +135,13 @@ const WAITING: Scenario[] = [
         500,
         async () => void (await stage.kafka.produce(TOPIC, Array(5).fill({ partition: 1, value: 'order' }))),
       );
-      stage.isTroubled = true;
+      stage.isUnhealthy = true;
     },
   },
   {
     name: 'held-by-a-transaction',
     ...on('librdkafka', 'consumer', 1, 1),
-    trouble: { kinds: ['held'], place: LATER, mentions: 'refunds' },
+    problem: { kinds: ['held'], place: LATER, mentions: 'refunds' },
     seconds: 75,
     async script(stage) {
       await stage.write(LATER.offset);
@@ -153,7 +153,7 @@ const WAITING: Scenario[] = [
       });
       await producer.connect();
       stage.meanwhile(() => stage.pass(600_000).finally(() => producer.disconnect()));
-      stage.isTroubled = true;
+      stage.isUnhealthy = true;
       await (await producer.transaction()).send({ topic: TOPIC, messages: [{ value: 'refund' }] });
       stage.feed(4);
     },
@@ -161,7 +161,7 @@ const WAITING: Scenario[] = [
   {
     name: 'stopped',
     ...on('java', 'classic', 1, 2),
-    trouble: { kinds: ['stopped'], client: CLIENT },
+    problem: { kinds: ['stopped'], client: CLIENT },
     seconds: 40,
     script: stops,
   },
@@ -169,7 +169,7 @@ const WAITING: Scenario[] = [
     // The tool commits for the group, but it is no reader.
     name: 'stopped-and-reset',
     ...on('kafkajs', 'classic', 1, 2),
-    trouble: { kinds: ['stopped'], client: CLIENT },
+    problem: { kinds: ['stopped'], client: CLIENT },
     seconds: 40,
     async script(stage) {
       await stops(stage);
@@ -181,4 +181,4 @@ const WAITING: Scenario[] = [
   },
 ];
 
-export const TROUBLED: readonly Scenario[] = [...REBALANCING, ...DEAD, ...WAITING];
+export const UNHEALTHY: readonly Scenario[] = [...REBALANCING, ...DEAD, ...WAITING];

@@ -64,7 +64,7 @@ export class Faults {
     for (const node of this.#cluster.nodes) node.disk.onSwap = (directory) => this.#onSwap(node, directory);
     options.oracle.onTruncation = (node) => this.#onTruncation(node);
     const start = (): boolean => this.#start();
-    const mend = (): boolean => this.#mend();
+    const heal = (): boolean => this.#heal();
     const losePower = (): boolean => this.#end(this.#any(), (node) => this.#losePower(node));
     const cutLeader = (): boolean => this.#cutOff(this.#leader());
     this.#kinds = [
@@ -84,12 +84,12 @@ export class Faults {
       cutLeader,
       cutLeader,
       () => this.#cutOneWay(),
-      mend,
-      mend,
+      heal,
+      heal,
       () => this.#changeConditions(),
       () => this.#breakConnections(),
       () => this.#jumpClock(),
-      () => this.#end(this.#quorumLeader(), (node) => this.#troubleElection(node)),
+      () => this.#end(this.#quorumLeader(), (node) => this.#disruptElection(node)),
       () => this.#end(this.#any(), (node) => this.#fillDisk(node)),
       () => this.#end(this.#leader(), (node) => this.#fillDisk(node)),
       () => this.#end(this.#any(), (node) => this.#breakDisk(node)),
@@ -236,7 +236,7 @@ export class Faults {
   }
 
   // Votes arrive late, and voters restart. Each epoch must have only one leader, nevertheless.
-  #troubleElection(leader: SimulatedNode): boolean {
+  #disruptElection(leader: SimulatedNode): boolean {
     const { random, internet, clock } = this.#cluster;
     this.#cluster.trace(`the quorum loses its leader ${leader.host}, and voters restart`);
     internet.conditions = { minDelayMs: 0.1, maxDelayMs: ELECTION_MS, stallChance: 0, stallMs: 0 };
@@ -317,7 +317,7 @@ export class Faults {
     return true;
   }
 
-  #mend(): boolean {
+  #heal(): boolean {
     const { internet } = this.#cluster;
     if (!internet.hasCuts) return false;
     this.#cluster.trace('all links work again');

@@ -12,7 +12,7 @@ import { Consumer, type ConsumerSettings, leaderOf, metadataOf } from './consume
 import { type Counts, type GroupTraits, PartitionLedger } from './ledger.ts';
 import { isPinned } from './pinned-seeds.ts';
 
-/** A `healthy` history has no trouble. A `plain` one has troubles, but no twin and no broker that forgets. A `wild` one has all. */
+/** A `healthy` history has no problem. A `plain` one has problems, but no twin and no broker that forgets. A `wild` one has all. */
 export const PROFILES = ['healthy', 'plain', 'wild'] as const;
 export type Profile = (typeof PROFILES)[number];
 export const profileOf = (seed: number): Profile => PROFILES[seed % PROFILES.length] ?? 'wild';

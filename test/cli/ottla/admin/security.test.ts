@@ -115,7 +115,7 @@ describe('acls', () => {
     expect(await ottla(`acls create ${line}`)).toMatchObject(failure(cause));
   });
 
-  test('a cluster without an authorizer gets the remedy', async () => {
+  test('a cluster without an authorizer gets the fix', async () => {
     for (const line of ['acls', 'acls create --allow-principal x --producer -t a', 'acls delete --all -y'])
       expect(await json(line, atOpen())).toMatchObject({
         code: 'SECURITY_DISABLED',

@@ -264,7 +264,7 @@ describe.skipIf(isSkipped)('volumes', () => {
       /logs is not writable .* id 7: .*-R 7:8/,
     ],
     [() => ({ isReadOnly: true }), /\/etc\/kafka is not writable for the user id 1000: .*--volume \/etc\/kafka\n/],
-  ])('an unwritable directory is named with the user and the remedy (%#)', async (options, message) => {
+  ])('an unwritable directory is named with the user and the fix (%#)', async (options, message) => {
     expect(await finished(options())).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
   });
 });

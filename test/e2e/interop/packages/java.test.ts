@@ -288,7 +288,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(readdirSync(cache).sort()).toEqual(['lock', expect.stringMatching(/^ottla-[0-9a-f]+$/)]);
   });
 
-  test('names the remedy for a missing Node, a wrong OTTLA_NODE and an old Node', async () => {
+  test('names the fix for a missing Node, a wrong OTTLA_NODE and an old Node', async () => {
     expect((await runMain({ PATH: withoutNode })).stderr).toContain(
       'OttlaException: ottla needs Node 20 or newer, but PATH has none. Install Node, or set OTTLA_NODE to its path. An IDE or a Gradle daemon may have another PATH than your terminal.\n',
     );

@@ -348,7 +348,7 @@ describe.each(Object.entries(PLACES))('a broker that %s', (_, open) => {
   });
 });
 
-const TROUBLES: Readonly<Record<string, (broker: ServedBroker) => unknown>> = {
+const FAULTS: Readonly<Record<string, (broker: ServedBroker) => unknown>> = {
   freezes: ({ process }) => process.child.kill('SIGSTOP'),
   dies: (broker) => broker.stop('SIGKILL'),
   'loses the topic': async ({ bootstrap }) => {
@@ -379,7 +379,7 @@ test('the second signal ends a consumer at once while the broker is frozen', { t
   expect(await process.stop('SIGTERM')).toMatchObject({ code: EXIT_CODE_OF.SIGTERM });
 });
 
-describe.each(Object.entries(TROUBLES))('a broker that %s while tools work with it', (_, happen) => {
+describe.each(Object.entries(FAULTS))('a broker that %s while tools work with it', (_, happen) => {
   test.each(ROUNDS)('every tool ends in time (round %d)', { timeout: LONG_MS }, async (round) => {
     const broker = await startBroker();
     const runs: { ending: Ending; run: Run }[] = [];

@@ -144,7 +144,7 @@ test('a directory of 0.3.0 starts with its seed, although that would be refused 
   await expect(startBroker({ dataDir, seed: path })).rejects.toThrow('not valid JSON');
 });
 
-test('a wrong seed stops the start, and the mended one is written whole', async () => {
+test('a wrong seed stops the start, and the fixed one is written whole', async () => {
   const options = { seed: seedFile(SEED.replace('orders: 2', 'orders: 4')), dataDir: directoryWith() };
   const error = await startBroker(options).catch((failure: unknown) => failure);
   expect(error).toBeInstanceOf(KafkaError);

@@ -58,11 +58,11 @@ test('a cluster does not start when another broker has its port, and says so at 
   const port = await freePort();
   await start('--brokers', '1', '--port', String(port));
   await verb('stop');
-  const remedy = 'other ports with --port, or free ones with --port 0.\n';
+  const hint = 'other ports with --port, or free ones with --port 0.\n';
   const stranger = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => stranger.listen(port, '127.0.0.1', resolve));
   const refused = await verb('start', '--detach').finally(() => new Promise((resolve) => stranger.close(resolve)));
-  expect(refused.stderr).toBe(`ottla cluster: port ${port} is in use by another process. Choose ${remedy}`);
+  expect(refused.stderr).toBe(`ottla cluster: port ${port} is in use by another process. Choose ${hint}`);
   const other = join(parent, 'other');
   const taken = ['--detach', '--brokers', '1', '--port', String(port)];
   expect((await verbIn(other, 'start', ...taken)).code).toBe(0);

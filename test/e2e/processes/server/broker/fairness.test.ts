@@ -31,11 +31,11 @@ const WIDE_REQUEST = frame(listOffsetsRequest, 7, {
   topics: [{ name: 'quiet', partitions: Array.from({ length: 99_000 }, (_, partitionIndex) => ({ partitionIndex })) }],
 });
 
-interface Trouble {
+interface Disturbance {
   readonly what: string;
   /** Arguments of the broker. */
   readonly args?: readonly string[];
-  /** Resolves when the trouble has begun. It may go on until the scenario is closed. */
+  /** Resolves when the disturbance has begun. It may go on until the scenario is closed. */
   begin(scenario: Scenario): Promise<unknown>;
 }
 
@@ -53,7 +53,7 @@ function repeatStep(scenario: Scenario, step: () => void, everyMs = 10): void {
   }, everyMs);
 }
 
-const TROUBLES: readonly Trouble[] = [
+const DISTURBANCES: readonly Disturbance[] = [
   {
     what: 'a dozen consumers do not read their large responses',
     args: ['--topic', 'large'],
@@ -197,7 +197,7 @@ afterEach(async () => {
 });
 
 describe('an ordinary client is served while', () => {
-  test.each(TROUBLES)('$what', async ({ what, args = [], begin }) => {
+  test.each(DISTURBANCES)('$what', async ({ what, args = [], begin }) => {
     scenario = await Scenario.open([...LIMITS, ...args]);
     const { broker } = scenario;
     let mostMiB = 0;

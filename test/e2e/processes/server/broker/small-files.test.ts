@@ -1,6 +1,6 @@
 /**
  * Goal: no record is lost when a small file of the data directory is damaged. The broker either finds the content elsewhere, or
- * its start fails with a message that names the file and the remedy.
+ * its start fails with a message that names the file and the fix.
  */
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -116,7 +116,7 @@ test(
 );
 
 test(
-  'without the controller a second new broker is rejected, and the remedy works',
+  'without the controller a second new broker is rejected, and the fix works',
   async () => {
     const { run, attempt, instances, startBroker, startController, cwd } = await classicMachine();
     expect((await startBroker(0)).stderr).toContain('this broker is standalone');

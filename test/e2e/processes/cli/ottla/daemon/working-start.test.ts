@@ -1,4 +1,4 @@
-/** Goal: a start that exits with 0 leaves a working broker, and a start that fails names the cause and the remedy. */
+/** Goal: a start that exits with 0 leaves a working broker, and a start that fails names the cause and the fix. */
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { CAN_PAUSE } from '../../../../../../src/common/base/system/processes/signals.ts';

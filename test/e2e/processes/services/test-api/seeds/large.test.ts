@@ -50,7 +50,7 @@ test.each([
   ['kafka.yaml', 'topics:\n- name: t\n  records:\n', '  - a\n', 900_000, /4 MiB of YAML.*recordsFile/],
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 9_000_000, /16 MiB.*recordsFile/],
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 100_000, /:1: .* has room for .*recordsFile/],
-])('%s with too many records is refused with the remedy (%#)', async (name, start, record, count, message) => {
+])('%s with too many records is refused with the fix (%#)', async (name, start, record, count, message) => {
   const cwd = directoryWith({ [name]: start + record.repeat(count) + (name.endsWith('.json') ? ']}]}' : '') });
   const stderr = expect.stringMatching(message);
   // Node 24 has this much room for young objects, which a list cannot use.
