@@ -56,7 +56,7 @@ const SESSION = [
   ['kafka-console-producer --topic t', ''],
   ['ottla produce t', ''],
   ['kafka-console-consumer --topic t --group g --from-beginning --max-messages 1', 'a\n'],
-  // This is refused while the group has a member, so the consumer must have left.
+  // This is rejected while the group has a member, so the consumer must have left.
   ['kafka-consumer-groups --reset-offsets --group g --topic t --to-earliest --execute', 'NEW-OFFSET'],
   ['kafka-consumer-groups --describe --group g', 'LAG'],
   ['kafka-configs --describe --all --topic t', 'cleanup.policy=delete'],

@@ -106,7 +106,7 @@ async function everything(): Promise<string[]> {
   return Promise.all(lines.map(async (line) => (await run(line)).stdout));
 }
 
-test.each(CHANGES)('%s is refused', async (line) => {
+test.each(CHANGES)('%s is rejected', async (line) => {
   const before = await everything();
   // Nobody types at this terminal, so a command that waits for its input would hang.
   for (const io of [new TestIo(), new InteractiveIo()]) {
@@ -124,7 +124,7 @@ test.each(READINGS)('%s works', async (line) => {
   expect(code).toBe(0);
 });
 
-test('the refusal is the error of the JSON answer', async () => {
+test('the rejection is the error of the JSON answer', async () => {
   for (const line of ['topics delete orders', 'kafka-topics --delete --topic orders']) {
     const { stdout } = await run(`${line} --output json`);
     const outcome = line.startsWith('topics') && { outcome: 'refused' };
@@ -165,7 +165,7 @@ test('kafka-console-consumer waits for a topic', async () => {
   expect((await reading).stdout).toBe('v0\n');
 });
 
-test('the server of ottla ui refuses every change, and tells its web UI', async () => {
+test('the server of ottla ui rejects every change, and tells its web UI', async () => {
   const before = await everything();
   const io = new TestIo();
   const serving = run('ui --port 0', io);

@@ -342,8 +342,8 @@ describe('calls to coordinators', () => {
     cluster.broker(1).on(findCoordinatorRequest, findCoordinatorResponse, (body) => ({
       coordinators: body.coordinatorKeys.map((key) => ({ key, nodeId: -1, errorCode: 30 })),
     }));
-    const refused = alterConsumerGroupOffsets(client, 'g', offsets);
-    await expect(refused).rejects.toMatchObject({ errorName: 'GROUP_AUTHORIZATION_FAILED' });
+    const rejected = alterConsumerGroupOffsets(client, 'g', offsets);
+    await expect(rejected).rejects.toMatchObject({ errorName: 'GROUP_AUTHORIZATION_FAILED' });
   });
 
   test('describe a group with the request for its protocol', async () => {

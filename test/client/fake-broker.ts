@@ -114,8 +114,8 @@ export class FakeBroker {
     }
     const isTooNew = apiVersion > (this.maxVersions.get(apiKey) ?? 32767);
     if (apiKey === ApiKey.ApiVersions && isTooNew) {
-      const refusal = { errorCode: 35, apiKeys: this.#apiKeys().filter((one) => one.apiKey === apiKey) };
-      for (const chunk of encodeResponse(api.response, 0, correlationId, refusal)) socket.write(chunk);
+      const errorResponse = { errorCode: 35, apiKeys: this.#apiKeys().filter((one) => one.apiKey === apiKey) };
+      for (const chunk of encodeResponse(api.response, 0, correlationId, errorResponse)) socket.write(chunk);
       return;
     }
     if (api.request.isFlexible(apiVersion)) skipTags(reader);

@@ -27,15 +27,15 @@ function isSent(request: MessageSchema, version: number, body: object): boolean 
     open: () => stream,
   });
   connection.gate = readOnlyGate('staging');
-  const refusals: unknown[] = [];
+  const rejections: unknown[] = [];
   const done = (error: unknown): void => {
-    if (hasReason(error, 'read-only') && !isRetriable(error)) refusals.push(error);
+    if (hasReason(error, 'read-only') && !isRetriable(error)) rejections.push(error);
   };
   connection.requestRaw(request, version, body as never, 1000, done);
   connection.sendOneWay(request, version, () => body as never, done);
   const hasBytes = stream.readableLength > 0;
   connection.close();
-  expect(refusals).toHaveLength(hasBytes ? 0 : 2);
+  expect(rejections).toHaveLength(hasBytes ? 0 : 2);
   return hasBytes;
 }
 
@@ -47,7 +47,7 @@ test.each([...apis.values()].map(({ request }) => [request.name, request] as con
   },
 );
 
-test('an API that is not known is refused', () => {
+test('an API that is not known is rejected', () => {
   expect(readOnlyGate('staging')('DescribeNews', 0, {})?.message).toContain('"staging" is read-only');
 });
 
@@ -60,7 +60,7 @@ test('Metadata is sent only when it cannot create a topic', () => {
   expect(isSent(metadataRequest, 3, { topics, allowAutoTopicCreation: false })).toBe(false);
 });
 
-test('the Fetch of a replica is refused, and that of a debugging tool is sent', () => {
+test('the Fetch of a replica is rejected, and that of a debugging tool is sent', () => {
   expect(isSent(fetchRequest, 12, { replicaId: 0 })).toBe(false);
   expect(isSent(fetchRequest, 17, { replicaState: { replicaId: 2 } })).toBe(false);
   expect(isSent(fetchRequest, 12, { replicaId: -2 })).toBe(true);

@@ -1,4 +1,4 @@
-/** Goal: converting a record to JSON and back keeps every byte, and an invalid line is refused with the reason. */
+/** Goal: converting a record to JSON and back keeps every byte, and an invalid line is rejected with the reason. */
 import { describe, expect, test } from 'vitest';
 import { type ConsumerRecordView, recordFromJson, recordToJson } from '../../src/client/record-json.ts';
 
@@ -82,6 +82,6 @@ test.each([
   ['{"value": "a", "value": "b"}', /^it has the field "value" twice$/],
   ['{"value": "\\ud800"}', /half a surrogate pair/],
   ['{"value": "a", "headers": [1]}', /^a header must be/],
-])('%s is refused', (line, message) => {
+])('%s is rejected', (line, message) => {
   expect(() => recordFromJson(line)).toThrow(message);
 });

@@ -100,7 +100,7 @@ describe('SASL', () => {
     ]);
   });
 
-  test('a server that cannot prove that it knows the password is refused', async () => {
+  test('a server that cannot prove that it knows the password is rejected', async () => {
     const cluster = await saslCluster(['SCRAM-SHA-256'], scramServer('sha256', 'pw', true));
     const { client } = await clientOf(cluster.bootstrap, scramSettings('SCRAM-SHA-256', 'pw'));
     await expect(listTopics(client)).rejects.toThrow('Invalid server signature in server final message');
@@ -117,7 +117,7 @@ describe('SASL', () => {
     expect(tokens).toEqual(['\0a=b,c\0pw']);
   });
 
-  test('a mechanism that the server does not support is refused, and the error lists the supported ones', async () => {
+  test('a mechanism that the server does not support is rejected, and the error lists the supported ones', async () => {
     const cluster = await saslCluster(['SCRAM-SHA-512', 'GSSAPI'], () => ({}));
     const { client } = await clientOf(cluster.bootstrap, scramSettings('PLAIN', 'pw'));
     await expect(listTopics(client)).rejects.toThrow(
@@ -157,7 +157,7 @@ describe('TLS', () => {
     expect(await listTopics(client)).toEqual([]);
   });
 
-  test('a certificate that is not trusted, or belongs to another host, is refused', async () => {
+  test('a certificate that is not trusted, or belongs to another host, is rejected', async () => {
     const { port } = await tlsCluster();
     for (const [bootstrap, settings] of [
       [`localhost:${port}`, { 'security.protocol': 'SSL' }],

@@ -20,7 +20,7 @@ import { LogLines } from './fake-cluster.ts';
 
 const configOf = (settings: Record<string, string>) => new ClientConfig('admin', new Map(Object.entries(settings)));
 
-// Goal: an invalid setting is refused with the text of Kafka's ConfigException.
+// Goal: an invalid setting is rejected with the text of Kafka's ConfigException.
 describe('settings', () => {
   test.each([
     [{}, 'You must set either bootstrap.servers or bootstrap.controllers'],
@@ -97,11 +97,11 @@ describe('bootstrap addresses', () => {
     ['nohost', 'Invalid url in bootstrap.servers: nohost'],
     ['localhost:70000', 'Invalid port in bootstrap.servers: localhost:70000'],
     ['', "Configuration 'bootstrap.servers' values must not be empty."],
-  ])('%j is refused', async (url, message) => {
+  ])('%j is rejected', async (url, message) => {
     await expect(bootstrapNodes([url], 'bootstrap.servers', new LogLines())).rejects.toThrow(message);
   });
 
-  test('a list without an address is refused', async () => {
+  test('a list without an address is rejected', async () => {
     await expect(bootstrapNodes([], 'bootstrap.servers', new LogLines())).rejects.toThrow(
       "Configuration 'bootstrap.servers' must not be empty. Valid values include: any non-empty value",
     );

@@ -1,4 +1,4 @@
-/** Goal: the client pauses when a broker asks for it, and repeats changes of topics that a quota has refused. */
+/** Goal: the client pauses when a broker asks for it, and repeats changes of topics that a quota has rejected. */
 import { Duplex } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
 import { createTopics, deleteTopics } from '../../src/client/admin/topics/topic-changes.ts';
@@ -48,7 +48,7 @@ test('a connection sends nothing during a pause, and the pause does not count fo
   expect([connection.isOpen, clock.timerCount]).toEqual([false, 0]);
 });
 
-/** A broker that creates one topic with each request, and refuses the others and all deletions. */
+/** A broker that creates one topic with each request, and rejects the others and all deletions. */
 async function stingyBroker() {
   const broker = await FakeBroker.start();
   const brokers = [{ nodeId: 1, host: '127.0.0.1', port: broker.port }];
@@ -67,7 +67,7 @@ async function stingyBroker() {
   return { broker, client };
 }
 
-test('only the refused topics are requested again, unless retries are turned off', async () => {
+test('only the rejected topics are requested again, unless retries are turned off', async () => {
   const { broker, client } = await stingyBroker();
   const topics = ['a', 'b', 'c'].map((name) => ({ name }));
   const results = await createTopics(client, topics);
@@ -80,7 +80,7 @@ test('only the refused topics are requested again, unless retries are turned off
 
 test('the error response is the result when the pause is longer than the call may take', async () => {
   const { broker, client } = await stingyBroker();
-  // The calls of this client have all the time they need, until the broker has refused.
+  // The calls of this client have all the time they need, until the broker has rejected one.
   const { clock } = client.environment;
   let skippedMs = 0;
   const hurried = new KafkaClient(client.config, [{ id: -1, host: '127.0.0.1', port: broker.port, rack: null }], {

@@ -31,7 +31,7 @@ test("a producer's times do not shorten the requests of other clients", () => {
   expect(settings.get('request.timeout.ms')).toBe('8000');
 });
 
-test('a malformed time stays for the client to refuse, and changes no other one', () => {
+test('a malformed time stays for the client to reject, and changes no other one', () => {
   const given = [['request.timeout.ms', 'soon']] as const;
   expect(withClientDefaults(OWN, given)).toEqual(new Map([...OWN, ...given, ['ottla.throttled.timeout.ms', '60000']]));
 });

@@ -65,10 +65,10 @@ test('an address gets one guess after another, and other addresses do not wait f
 
 test('only so many guesses from many addresses may wait', async () => {
   const { state, logins } = setUp();
-  let refused = 0;
-  for (let i = 0; i < 1000; i++) logins.authenticate(from(`fe80::${i}`), guess(`${i}`)).catch(() => refused++);
+  let rejected = 0;
+  for (let i = 0; i < 1000; i++) logins.authenticate(from(`fe80::${i}`), guess(`${i}`)).catch(() => rejected++);
   await settle();
-  expect({ refused, checks: state.checks }).toEqual({ refused: 744, checks: 256 });
+  expect({ rejected, checks: state.checks }).toEqual({ rejected: 744, checks: 256 });
 });
 
 test('a flood of guesses does not learn which password is remembered, and does not end a session', async () => {

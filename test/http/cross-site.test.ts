@@ -62,16 +62,16 @@ describe('the name in the Host header', () => {
     'localhost attacker',
     '[::1',
     '',
-  ])('"%s" is refused, so that a website cannot point its own name to this machine', async (name) => {
+  ])('"%s" is rejected, so that a website cannot point its own name to this machine', async (name) => {
     expect([400, 403]).toContain(statusOf(await http('GET', '/_/hello', [`Host: ${name}`])));
   });
 
-  test('a request without it is refused', async () => {
+  test('a request without it is rejected', async () => {
     expect(statusOf(await http('GET', '/_/hello', []))).toBe(400);
     expect(statusOf(await exchange('GET /_/hello HTTP/1.0\r\n\r\n'))).toBe(403);
   });
 
-  test('the refusal says how to allow a name', async () => {
+  test('the rejection says how to allow a name', async () => {
     expect(await http('GET', '/', ['Host: kafka.test'])).toContain('--allowed-host kafka.test');
   });
 });
@@ -86,13 +86,13 @@ describe('requests of other websites', () => {
     ['Origin: http://attacker.example'],
     ['Origin: null'],
     ['Origin: http://localhost:1'],
-  ])('a request that writes is refused with %s', async (header) => {
+  ])('a request that writes is rejected with %s', async (header) => {
     const answer = await http('POST', '/_/records', [here(), header, 'Content-Type: text/plain'], body);
     expect(statusOf(answer)).toBe(403);
     expect(await written()).toEqual([]);
   });
 
-  test('the data of the web UI is refused, too', async () => {
+  test('the data of the web UI is rejected, too', async () => {
     expect(statusOf(await http('GET', '/_/hello', [here(), 'Sec-Fetch-Site: cross-site']))).toBe(403);
   });
 
@@ -155,7 +155,7 @@ describe('broken and hostile requests', () => {
     expect(statusOf(await http('GET', '/healthz', [here()]))).toBe(200);
   });
 
-  test('a body of a gigabyte is refused before it is read', async () => {
+  test('a body of a gigabyte is rejected before it is read', async () => {
     expect(
       statusOf(await exchange(`POST /_/records HTTP/1.1\r\n${here()}\r\nContent-Length: 1000000000\r\n\r\n`)),
     ).toBe(413);

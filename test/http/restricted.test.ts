@@ -1,4 +1,4 @@
-/** Goal: a listener that other machines can reach keeps the page closed, and its refusal has a kind that tools can read. */
+/** Goal: a listener that other machines can reach keeps the page closed, and its rejection has a kind that tools can read. */
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/common/base/clock.ts';
 import { NO_SECURITY } from '../../src/common/security/setup/security-options.ts';

@@ -1,4 +1,4 @@
-/** Goal: nobody gets by HTTP what the logins and ACLs of a broker would refuse, and those who are let in get a page that works. */
+/** Goal: nobody gets by HTTP what the logins and ACLs of a broker would reject, and those who are let in get a page that works. */
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
@@ -47,7 +47,7 @@ describe('a listener with TLS, authentication and ACLs', () => {
   });
 
   test.each(['/', '/_/hello', '/_/clients/live', '/metrics', '/subjects', '/healthz/../_/hello', '/not-yet-known'])(
-    '%s asks for credentials, and refuses a user without permissions',
+    '%s asks for credentials, and rejects a user without permissions',
     async (path) => {
       const { status, headers } = await ask(path);
       expect([status, headers['www-authenticate']]).toEqual([401, 'Basic realm="ottla", charset="UTF-8"']);
@@ -55,7 +55,7 @@ describe('a listener with TLS, authentication and ACLs', () => {
     },
   );
 
-  test('a wrong password, an unknown user and a token are refused alike', async () => {
+  test('a wrong password, an unknown user and a token are rejected alike', async () => {
     const wrong = await ask('/metrics', { user: 'admin:guess' });
     expect(wrong.status).toBe(401);
     expect((await ask('/metrics', { user: 'nobody:guess' })).text).toBe(wrong.text);

@@ -66,7 +66,7 @@ function statesAfterCompaction(records: readonly Stored[], keepsTombstones: bool
 }
 
 describe('ids', () => {
-  test('a write is refused when the topic has a record that its writer has not read', async () => {
+  test('a write is rejected when the topic has a record that its writer has not read', async () => {
     const broker = await brokerWith([stored('orders', 1, ORDER)]);
     const properties = new Map([['bootstrap.servers', broker.bootstrapServers]]);
     const topic = closedLater(new SchemasTopic({ properties, environment: {} }));
@@ -172,11 +172,11 @@ describe('the topic is compacted', () => {
     expect((await describeTopics(admin, [TOPIC])).get(TOPIC)).toMatchObject({ partitions: [{ partition: 0 }] });
   });
 
-  test('and another policy is refused with the reason, as is the deletion of records', async () => {
+  test('and another policy is rejected with the reason, as is the deletion of records', async () => {
     const admin = await adminOf(closedLater(await startBroker()));
-    const refusal = { errorName: 'INVALID_CONFIG', message: expect.stringContaining('the schema registry keeps') };
+    const rejection = { errorName: 'INVALID_CONFIG', message: expect.stringContaining('the schema registry keeps') };
     const created = await createTopics(admin, [{ name: TOPIC, configs: new Map([['cleanup.policy', 'delete']]) }]);
-    expect(created.get(TOPIC)).toMatchObject(refusal);
+    expect(created.get(TOPIC)).toMatchObject(rejection);
     await createTopics(admin, [{ name: TOPIC }]);
     const { SET, DELETE, APPEND, SUBTRACT } = AlterConfigOpType;
     for (const [op, value] of [
@@ -186,7 +186,7 @@ describe('the topic is compacted', () => {
       [SUBTRACT, 'compact'],
     ] as const) {
       const ops = [{ name: 'cleanup.policy', op, value }];
-      expect(await incrementalAlterConfigs(admin, [{ resource: RESOURCE, ops }])).toMatchObject([refusal]);
+      expect(await incrementalAlterConfigs(admin, [{ resource: RESOURCE, ops }])).toMatchObject([rejection]);
     }
     const deleted = await deleteRecords(admin, [{ topic: TOPIC, partition: 0, beforeOffset: -1 }]);
     expect([...deleted.values()]).toMatchObject([{ errorName: 'POLICY_VIOLATION' }]);

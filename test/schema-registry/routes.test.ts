@@ -10,7 +10,7 @@ import { ask, avroRecord, registryAt, requestOf } from './harness.ts';
 
 type Row = [line: string, body: unknown, status: number, expected: unknown];
 
-const refused = (error_code: number, message: string) => ({ error_code, message });
+const rejected = (error_code: number, message: string) => ({ error_code, message });
 const [A, B, C] = ['A', 'B', 'C'].map((name) => avroRecord(name));
 
 /** Sends all requests in their order. An expected object may have fewer fields than the response. */
@@ -41,13 +41,13 @@ describe('a recorded session', () => {
       ['DELETE /subjects/t/versions/1', undefined, 200, 1],
       ['GET /subjects/t/versions', undefined, 200, [2]],
       ['GET /subjects/t/versions?deleted=true', undefined, 200, [1, 2]],
-      ['GET /subjects/t/versions/1', undefined, 404, refused(40402, 'Version 1 not found.')],
+      ['GET /subjects/t/versions/1', undefined, 404, rejected(40402, 'Version 1 not found.')],
       ['GET /subjects/t/versions/1?deleted=true', undefined, 200, { subject: 't', version: 1, id: 1, schema: A }],
       [
         'DELETE /subjects/t/versions/2?permanent=true',
         undefined,
         404,
-        refused(40407, "Subject 't' Version 2 was not deleted first before being permanently deleted"),
+        rejected(40407, "Subject 't' Version 2 was not deleted first before being permanently deleted"),
       ],
       ['DELETE /subjects/t/versions/1?permanent=true', undefined, 200, 1],
       ['POST /subjects/d/versions', { schema: A }, 200, { id: 3 }],
@@ -55,21 +55,21 @@ describe('a recorded session', () => {
         'DELETE /subjects/d?permanent=true',
         undefined,
         404,
-        refused(40405, "Subject 'd' was not deleted first before being permanently deleted"),
+        rejected(40405, "Subject 'd' was not deleted first before being permanently deleted"),
       ],
       ['DELETE /subjects/d', undefined, 200, [1]],
       [
         'DELETE /subjects/d',
         undefined,
         404,
-        refused(40404, "Subject 'd' was soft deleted.Set permanent=true to delete permanently"),
+        rejected(40404, "Subject 'd' was soft deleted.Set permanent=true to delete permanently"),
       ],
       ['DELETE /subjects/d?permanent=true', undefined, 200, [1]],
       ['PUT /mode/r', { mode: 'READONLY' }, 200, { mode: 'READONLY' }],
-      ['POST /subjects/r/versions', { schema: A }, 422, refused(42205, 'Subject r is in read-only mode')],
+      ['POST /subjects/r/versions', { schema: A }, 422, rejected(42205, 'Subject r is in read-only mode')],
       ['GET /mode', undefined, 200, { mode: 'READWRITE' }],
       ['GET /mode/r', undefined, 200, { mode: 'READONLY' }],
-      ['GET /mode/nope', undefined, 404, refused(40409, "Subject 'nope' does not have subject-level mode configured")],
+      ['GET /mode/nope', undefined, 404, rejected(40409, "Subject 'nope' does not have subject-level mode configured")],
       ['DELETE /mode/r', undefined, 200, { mode: 'READONLY' }],
       ['PUT /mode/i', { mode: 'IMPORT' }, 200, { mode: 'IMPORT' }],
       ['POST /subjects/i/versions', { schema: C, id: 42, version: 5 }, 200, { id: 42 }],
@@ -82,7 +82,7 @@ describe('a recorded session', () => {
           { subject: 't', version: 2, id: 2, schema: B },
         ],
       ],
-      ['GET /schemas/ids/1/versions', undefined, 404, refused(40403, 'Schema not found')],
+      ['GET /schemas/ids/1/versions', undefined, 404, rejected(40403, 'Schema not found')],
       ['GET /subjects/i/versions/5/referencedby', undefined, 200, []],
     ]);
 
@@ -128,10 +128,10 @@ describe('the other routes', () => {
 
   test('an unknown path gets the error that serializers expect, and no subject has another name', async () => {
     await checkRows(registry, [
-      ['GET /nothing', undefined, 404, refused(404, 'HTTP 404 Not Found')],
-      ['GET /subjects/a/b/c/d/e', undefined, 404, refused(404, 'HTTP 404 Not Found')],
-      ['GET /schemas/ids/x', undefined, 404, refused(404, 'HTTP 404 Not Found')],
-      ['PATCH /subjects', undefined, 405, refused(405, 'HTTP 405 Method Not Allowed')],
+      ['GET /nothing', undefined, 404, rejected(404, 'HTTP 404 Not Found')],
+      ['GET /subjects/a/b/c/d/e', undefined, 404, rejected(404, 'HTTP 404 Not Found')],
+      ['GET /schemas/ids/x', undefined, 404, rejected(404, 'HTTP 404 Not Found')],
+      ['PATCH /subjects', undefined, 405, rejected(405, 'HTTP 405 Method Not Allowed')],
       ['GET /subjects/%E0%A4%A/versions', undefined, 400, { error_code: 400 }],
       ['GET /associations/resources/-/orders?resourceType=topic&associationType=value', undefined, 200, []],
     ]);
@@ -141,7 +141,7 @@ describe('the other routes', () => {
 
   test('the same schema has one id, and a subject gets no second version of it', async () => {
     await checkRows(registry, [
-      ['GET /subjects/users-value/versions', undefined, 404, refused(40401, "Subject 'users-value' not found.")],
+      ['GET /subjects/users-value/versions', undefined, 404, rejected(40401, "Subject 'users-value' not found.")],
       ['POST /subjects/users-value/versions', { schema: user }, 200, { id: 1, version: 1 }],
       ['POST /subjects/users-value/versions', { schema: user }, 200, { id: 1, version: 1 }],
       ['POST /subjects/copy-value/versions', { schema: user }, 200, { id: 1, version: 1 }],
@@ -166,7 +166,7 @@ describe('the other routes', () => {
     ]);
   });
 
-  test('an incompatible schema is refused with the reason', async () => {
+  test('an incompatible schema is rejected with the reason', async () => {
     await checkRows(registry, [
       ['POST /subjects/users-value/versions', { schema: user }, 200, { id: 1, version: 1 }],
       ['POST /subjects/users-value/versions', { schema: userWithAge }, 200, { id: 2, version: 2 }],
@@ -234,7 +234,7 @@ describe('the other routes', () => {
         'GET /config/c',
         undefined,
         404,
-        refused(40408, "Subject 'c' does not have subject-level compatibility configured"),
+        rejected(40408, "Subject 'c' does not have subject-level compatibility configured"),
       ],
       ['GET /config/c?defaultToGlobal=true', undefined, 200, { compatibilityLevel: 'BACKWARD' }],
       ['PUT /config/c', { compatibility: 'WRONG' }, 422, { error_code: 42203 }],
@@ -242,7 +242,7 @@ describe('the other routes', () => {
       ['PUT /config/c', { defaultRuleSet }, 200, { compatibility: 'FULL', defaultRuleSet }],
       ['GET /config/c', undefined, 200, { compatibilityLevel: 'FULL', defaultRuleSet }],
       ['DELETE /config/c', undefined, 200, { compatibilityLevel: 'FULL' }],
-      ['DELETE /config/c', undefined, 404, refused(40401, "Subject 'c' not found.")],
+      ['DELETE /config/c', undefined, 404, rejected(40401, "Subject 'c' not found.")],
       ['PUT /config', { compatibility: 'FORWARD' }, 200, { compatibility: 'FORWARD' }],
       ['GET /config/c?defaultToGlobal=true', undefined, 200, { compatibilityLevel: 'FORWARD' }],
       ['DELETE /config', undefined, 200, { compatibilityLevel: 'FORWARD' }],
@@ -286,13 +286,13 @@ describe('the other routes', () => {
     await checkRows(registry, [
       [`GET /schemas/ids/${id}`, undefined, 200, { schema: order, references }],
       ['GET /subjects/money/versions/1/referencedby', undefined, 200, [id]],
-      ['DELETE /subjects/money', undefined, 422, refused(42206, `One or more references exist to the schema ${key}.`)],
+      ['DELETE /subjects/money', undefined, 422, rejected(42206, `One or more references exist to the schema ${key}.`)],
       ['DELETE /subjects/money/versions/latest', undefined, 422, { error_code: 42206 }],
       [
         'POST /subjects/bad/versions',
         { schema: order, references: missing },
         422,
-        refused(
+        rejected(
           42201,
           `Invalid schema {subject=bad,version=0,id=-1,schemaType=AVRO,references=[{name='Money', subject='nope', version=1}],metadata=null,ruleSet=null,schema=${order}} with refs [{name='Money', subject='nope', version=1}] of type AVRO, details: No schema reference found for subject "nope" and version 1`,
         ),
@@ -308,11 +308,11 @@ describe('the other routes', () => {
     const { id, guid } = body as { id: number; guid: string };
     await checkRows(registry, [
       ['POST /subjects/found', { schema: user }, 200, { subject: 'found', version: 1, id, guid, metadata }],
-      ['POST /subjects/found', { schema: userWithMail }, 404, refused(40403, 'Schema not found')],
-      ['POST /subjects/lost', { schema: user }, 404, refused(40401, "Subject 'lost' not found.")],
+      ['POST /subjects/found', { schema: userWithMail }, 404, rejected(40403, 'Schema not found')],
+      ['POST /subjects/lost', { schema: user }, 404, rejected(40401, "Subject 'lost' not found.")],
       [`GET /schemas/guids/${guid}`, undefined, 200, { guid, schema: user, metadata }],
       [`GET /schemas/guids/${guid}/ids`, undefined, 200, [{ context: '.', id }]],
-      ['GET /schemas/guids/0', undefined, 404, refused(40403, 'Schema 0 not found')],
+      ['GET /schemas/guids/0', undefined, 404, rejected(40403, 'Schema 0 not found')],
       ['GET /subjects/found/metadata?key=owner&value=Ada', undefined, 200, { version: 1 }],
       ['GET /subjects/found/metadata?key=owner&value=Bob', undefined, 404, { error_code: 40403 }],
       ['GET /subjects/found/versions/1/schema', undefined, 200, JSON.parse(user)],
@@ -348,7 +348,7 @@ describe('the other routes', () => {
     for (const schema of [user, userWithAge]) await ask(registry, 'POST /subjects/users-value/versions', { schema });
     await checkRows(registry, [
       ['PUT /mode', { mode: 'WRONG' }, 422, { error_code: 42204 }],
-      ['PUT /mode', { mode: 'IMPORT' }, 422, refused(42205, 'Cannot import since found existing subjects')],
+      ['PUT /mode', { mode: 'IMPORT' }, 422, rejected(42205, 'Cannot import since found existing subjects')],
       ['PUT /mode', { mode: 'readonly' }, 200, { mode: 'READONLY' }],
       ['POST /subjects/new/versions', { schema: user }, 422, { error_code: 42205 }],
       ['DELETE /subjects/users-value', undefined, 422, { error_code: 42205 }],
@@ -359,7 +359,7 @@ describe('the other routes', () => {
         'POST /subjects/new/versions',
         { schema: user, id: 7 },
         422,
-        refused(42205, 'Subject new is not in import mode'),
+        rejected(42205, 'Subject new is not in import mode'),
       ],
     ]);
   });
@@ -386,7 +386,7 @@ describe('the other routes', () => {
       422,
       42201,
     ],
-  ])('%s is refused, and the registry goes on', async (_, body, status, error_code) => {
+  ])('%s is rejected, and the registry goes on', async (_, body, status, error_code) => {
     expect(await ask(registry, 'POST /subjects/hostile/versions', body)).toMatchObject({
       status,
       body: { error_code },

@@ -1,4 +1,4 @@
-/** Goal: every setting, field and parameter that the registry accepts has the effect that it has in Confluent's; the others are refused by name. */
+/** Goal: every setting, field and parameter that the registry accepts has the effect that it has in Confluent's; the others are rejected by name. */
 import { describe, expect, test } from 'vitest';
 import { type SchemaRegistry, TopicDecoder, TopicEncoder } from '../../src/schema-registry/index.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
@@ -16,21 +16,21 @@ sharedSetup(async () => {
   };
 });
 
-/** A request, and the body that its answer must match. An answer with `error_code` is a refusal. */
+/** A request, and the body that its answer must match. An answer with `error_code` is an error response. */
 type Row = readonly [line: string, body: unknown, expected: unknown];
 
 async function check(...rows: readonly Row[]): Promise<void> {
   for (const [line, body, expected] of rows) {
     const answer = await ask(registry, line, body);
-    const isRefusal = typeof expected === 'object' && expected !== null && 'error_code' in expected;
+    const isErrorResponse = typeof expected === 'object' && expected !== null && 'error_code' in expected;
     expect(answer, `${line} ${JSON.stringify(body)}`).toMatchObject({
       body: expected,
-      ...(isRefusal ? {} : { status: 200 }),
+      ...(isErrorResponse ? {} : { status: 200 }),
     });
   }
 }
 
-const refusal = (error_code: number, text = '') => ({ error_code, message: expect.stringContaining(text) });
+const errorResponse = (error_code: number, text = '') => ({ error_code, message: expect.stringContaining(text) });
 const post = (subject: string): string => `POST /subjects/${subject}/versions`;
 const properties = (values: Record<string, unknown>) => ({ properties: values });
 const INT = avroRecord('R', { name: 'a', type: 'int' });
@@ -43,7 +43,7 @@ describe('configs', () => {
     await check(
       ['PUT /config/groups', { compatibilityGroup: 'major' }, {}],
       [post('groups'), { schema: INT, metadata: major('1') }, { version: 1 }],
-      [post('groups'), { schema: TEXT }, refusal(409)],
+      [post('groups'), { schema: TEXT }, errorResponse(409)],
       ['POST /compatibility/subjects/groups/versions', { schema: TEXT }, { is_compatible: false }],
       [
         'POST /compatibility/subjects/groups/versions/1',
@@ -52,7 +52,7 @@ describe('configs', () => {
       ],
       [post('groups'), { schema: TEXT, metadata: major(2) }, { version: 2, metadata: major('2') }],
       [post('groups'), { schema: WIDER, metadata: major('1') }, { version: 3 }],
-      [post('groups'), { schema: WIDER, metadata: major('2') }, refusal(409, 'oldSchemaVersion: 2')],
+      [post('groups'), { schema: WIDER, metadata: major('2') }, errorResponse(409, 'oldSchemaVersion: 2')],
       [post('groups'), { schema: TEXT, metadata: major(3) }, { version: 4 }],
     );
   });
@@ -62,7 +62,7 @@ describe('configs', () => {
       [post('real'), { schema: INT }, { version: 1 }],
       ['PUT /config/nick', { alias: 'real' }, { alias: 'real' }],
       ['GET /subjects/nick/versions/latest', undefined, { subject: 'real', version: 1 }],
-      [post('nick'), { schema: TEXT }, refusal(409, '"real"')],
+      [post('nick'), { schema: TEXT }, errorResponse(409, '"real"')],
       [post('nick'), { schema: WIDER }, { version: 2 }],
       ['POST /subjects/nick', { schema: WIDER }, { subject: 'real', version: 2 }],
       ['POST /compatibility/subjects/nick/versions/latest', { schema: TEXT }, { is_compatible: false }],
@@ -74,8 +74,8 @@ describe('configs', () => {
       ['GET /subjects?subjectPrefix=nick', undefined, []],
       ['GET /config/nick', undefined, { alias: 'real' }],
       ['DELETE /config/nick', undefined, {}],
-      ['GET /subjects/nick/versions', undefined, refusal(40401)],
-      ['PUT /config', { alias: 'real' }, refusal(42205, 'alias')],
+      ['GET /subjects/nick/versions', undefined, errorResponse(40401)],
+      ['PUT /config', { alias: 'real' }, errorResponse(42205, 'alias')],
     );
   });
 
@@ -92,10 +92,14 @@ describe('configs', () => {
     const metadata = properties({ 'confluent:reserved': 'c, b' });
     await check(
       [`PUT /config/${subject}`, { validateFields: true, compatibility: 'NONE' }, {}],
-      [post(subject), { schemaType, schema: withB, metadata }, refusal(409, 'conflicts with the reserved field b')],
+      [
+        post(subject),
+        { schemaType, schema: withB, metadata },
+        errorResponse(409, 'conflicts with the reserved field b'),
+      ],
       [post(subject), { schemaType, schema, metadata }, { version: 1 }],
-      [post(subject), { schemaType, schema: withB }, refusal(409, 'conflicts with the reserved field b')],
-      [post(subject), { schemaType, schema: withB, metadata: {} }, refusal(409, 'reserved field b removed')],
+      [post(subject), { schemaType, schema: withB }, errorResponse(409, 'conflicts with the reserved field b')],
+      [post(subject), { schemaType, schema: withB, metadata: {} }, errorResponse(409, 'reserved field b removed')],
       [`PUT /config/${subject}`, { validateFields: false }, {}],
       [post(subject), { schemaType, schema: withB }, { version: 2 }],
     );
@@ -127,7 +131,7 @@ describe('configs', () => {
       const subject = `${name.replaceAll(' ', '-')}-${validateNewSchemas}`;
       await check(
         [`PUT /config/${subject}`, { validateNewSchemas }, {}],
-        [post(subject), body, isAccepted ? { version: 1 } : refusal(42201)],
+        [post(subject), body, isAccepted ? { version: 1 } : errorResponse(42201)],
       );
       // A stored schema is found and compared, whatever the setting says later.
       if (!isAccepted) continue;
@@ -144,11 +148,11 @@ describe('configs', () => {
     const withA = properties({ a: { type: 'string' } });
     await check(
       [post('lenient'), object({}), { version: 1 }],
-      [post('lenient'), object(withA), refusal(409)],
+      [post('lenient'), object(withA), errorResponse(409)],
       ['PUT /config/lenient', { compatibilityPolicy: 'lenient' }, { compatibilityPolicy: 'LENIENT' }],
-      [post('lenient'), object({ ...withA, required: ['a'] }), refusal(409)],
+      [post('lenient'), object({ ...withA, required: ['a'] }), errorResponse(409)],
       [post('lenient'), object(withA), { version: 2 }],
-      [post('lenient'), object(properties({ a: { type: 'number' } })), refusal(409)],
+      [post('lenient'), object(properties({ a: { type: 'number' } })), errorResponse(409)],
       [post('lenient'), object({ additionalProperties: false }), { version: 3 }],
     );
   });
@@ -180,7 +184,7 @@ describe('registrations', () => {
       [post('latest'), { schema: INT, version: -1 }, { version: 3 }],
       ['POST /subjects/latest', { schema: INT }, { version: 3 }],
       ['POST /subjects/latest', { schema: INT, metadata: properties({ 'confluent:version': '1' }) }, { version: 1 }],
-      [post('latest'), { schema: WIDER, version: 9 }, refusal(42201, 'one more')],
+      [post('latest'), { schema: WIDER, version: 9 }, errorResponse(42201, 'one more')],
       [post('latest'), { schema: WIDER, version: '4' }, { version: 4 }],
       [post('latest'), { schema: WIDER, version: 4 }, { version: 4 }],
     );
@@ -226,7 +230,7 @@ describe('registrations', () => {
       Buffer.from(JSON.stringify({ schema: `\uFEFF${schema}` })),
     ];
     for (const body of marked) expect(await send(body)).toMatchObject({ version: 1, schema });
-    expect(await send(Buffer.from(text, 'latin1'))).toMatchObject(refusal(400, 'UTF-8'));
+    expect(await send(Buffer.from(text, 'latin1'))).toMatchObject(errorResponse(400, 'UTF-8'));
   });
 });
 
@@ -243,13 +247,13 @@ describe('contexts', () => {
       ['PUT /config/:.a:', { compatibility: 'NONE' }, {}],
       ['GET /contexts/a/config', undefined, { compatibilityLevel: 'NONE' }],
       [post(':.a:s'), { schema: INT }, { id: 2 }],
-      [post(':.b:s'), { schema: TEXT }, refusal(409)],
+      [post(':.b:s'), { schema: TEXT }, errorResponse(409)],
       ['PUT /contexts/b/mode', { mode: 'READONLY' }, {}],
-      [post(':.b:other'), { schema: INT }, refusal(42205, 'read-only')],
+      [post(':.b:other'), { schema: INT }, errorResponse(42205, 'read-only')],
       ['PUT /mode/:.b:s', { mode: 'READWRITE' }, {}],
       ['DELETE /mode/:.b:?recursive=true', undefined, { mode: 'READONLY' }],
-      ['GET /mode/:.b:s', undefined, refusal(40409)],
-      ['PUT /mode/:.a:', { mode: 'IMPORT' }, refusal(42205, 'existing subjects')],
+      ['GET /mode/:.b:s', undefined, errorResponse(40409)],
+      ['PUT /mode/:.a:', { mode: 'IMPORT' }, errorResponse(42205, 'existing subjects')],
       ['PUT /mode/:.empty:', { mode: 'IMPORT' }, {}],
       [post(':.empty:s'), { schema: INT, id: 70, version: 3 }, { id: 70, version: 3 }],
     );
@@ -264,7 +268,7 @@ describe('contexts', () => {
       ['GET /config/:.c:x?defaultToGlobal=true', undefined, { compatibilityLevel: 'FULL' }],
       ['DELETE /config', undefined, {}],
       ['DELETE /config/:.__GLOBAL:', undefined, {}],
-      [post(':.__GLOBAL:x'), { schema: INT }, refusal(42208)],
+      [post(':.__GLOBAL:x'), { schema: INT }, errorResponse(42208)],
     );
   });
 
@@ -312,7 +316,7 @@ describe('contexts', () => {
       ['DELETE /subjects/:.gone:s/versions/1', undefined, 1],
       ['GET /subjects/:.gone:s/versions?deletedAsNegative=true', undefined, [-1, 2]],
       ['DELETE /subjects/:.gone:s', undefined, [2]],
-      ['DELETE /contexts/.gone', undefined, refusal(42211)],
+      ['DELETE /contexts/.gone', undefined, errorResponse(42211)],
       ['DELETE /subjects/:.gone:s?permanent=true', undefined, [1, 2]],
     );
     expect(await registry.handle(requestOf('DELETE /contexts/.gone'))).toMatchObject({ status: 204, body: '' });
@@ -321,27 +325,31 @@ describe('contexts', () => {
 });
 
 test.each<Row>([
-  ['PUT /config/x', { aliasForDeks: 'y' }, refusal(42205, 'aliasForDeks')],
-  ['PUT /config/x', { validateRules: true }, refusal(42205, 'validateRules')],
-  ['PUT /config/x', { compatibilty: 'NONE' }, refusal(400, 'compatibilty')],
-  ['PUT /config/x', { normalize: 'maybe' }, refusal(400, 'normalize')],
-  ['PUT /config/x', { compatibilityPolicy: 'LOOSE' }, refusal(400, 'compatibilityPolicy')],
-  ['PUT /config/x', { defaultMetadata: 'owner' }, refusal(400, 'defaultMetadata')],
-  ['PUT /config/x', { defaultRuleSet: { domainRules: [{ name: 'r' }] } }, refusal(42210, 'no type')],
-  ['PUT /mode/:.__GLOBAL:', { mode: 'FORWARD' }, refusal(42204, 'FORWARD')],
-  [post('x'), { schema: INT, schemaTagsToAdd: [{ tags: ['PII'] }] }, refusal(42205, 'schemaTagsToAdd')],
-  [post('x'), { schema: INT, propagateSchemaTags: true }, refusal(42205, 'propagateSchemaTags')],
-  [post('x'), { schema: INT, version: 'latest' }, refusal(400, 'version')],
-  [post('x'), { schema: INT, ruleSet: { migrationRules: [{ name: 'r', type: 'T' }] } }, refusal(42210, 'UPGRADE')],
-  ['POST /subjects/x/versions/1/tags', {}, refusal(404, 'tags')],
-  ['GET /subjects/x/versions/1?findTags=PII', undefined, refusal(42205, 'findTags')],
-  ['GET /schemas/ids/1?format=ignore_extensions', undefined, refusal(42205, 'ignore_extensions')],
-  ['GET /schemas?resourceType=topic', undefined, refusal(42205, 'resourceType')],
-  ['DELETE /subjects/x?permanent=1', undefined, refusal(400, 'permanent')],
-  ['GET /exporters', undefined, refusal(404, 'exporters')],
-  ['POST /associations', {}, refusal(404, 'associations')],
-  ['GET /dek-registry/v1/keks', undefined, refusal(404, 'encryption')],
-])('%s with %j is refused by name', (...row) => check(row));
+  ['PUT /config/x', { aliasForDeks: 'y' }, errorResponse(42205, 'aliasForDeks')],
+  ['PUT /config/x', { validateRules: true }, errorResponse(42205, 'validateRules')],
+  ['PUT /config/x', { compatibilty: 'NONE' }, errorResponse(400, 'compatibilty')],
+  ['PUT /config/x', { normalize: 'maybe' }, errorResponse(400, 'normalize')],
+  ['PUT /config/x', { compatibilityPolicy: 'LOOSE' }, errorResponse(400, 'compatibilityPolicy')],
+  ['PUT /config/x', { defaultMetadata: 'owner' }, errorResponse(400, 'defaultMetadata')],
+  ['PUT /config/x', { defaultRuleSet: { domainRules: [{ name: 'r' }] } }, errorResponse(42210, 'no type')],
+  ['PUT /mode/:.__GLOBAL:', { mode: 'FORWARD' }, errorResponse(42204, 'FORWARD')],
+  [post('x'), { schema: INT, schemaTagsToAdd: [{ tags: ['PII'] }] }, errorResponse(42205, 'schemaTagsToAdd')],
+  [post('x'), { schema: INT, propagateSchemaTags: true }, errorResponse(42205, 'propagateSchemaTags')],
+  [post('x'), { schema: INT, version: 'latest' }, errorResponse(400, 'version')],
+  [
+    post('x'),
+    { schema: INT, ruleSet: { migrationRules: [{ name: 'r', type: 'T' }] } },
+    errorResponse(42210, 'UPGRADE'),
+  ],
+  ['POST /subjects/x/versions/1/tags', {}, errorResponse(404, 'tags')],
+  ['GET /subjects/x/versions/1?findTags=PII', undefined, errorResponse(42205, 'findTags')],
+  ['GET /schemas/ids/1?format=ignore_extensions', undefined, errorResponse(42205, 'ignore_extensions')],
+  ['GET /schemas?resourceType=topic', undefined, errorResponse(42205, 'resourceType')],
+  ['DELETE /subjects/x?permanent=1', undefined, errorResponse(400, 'permanent')],
+  ['GET /exporters', undefined, errorResponse(404, 'exporters')],
+  ['POST /associations', {}, errorResponse(404, 'associations')],
+  ['GET /dek-registry/v1/keks', undefined, errorResponse(404, 'encryption')],
+])('%s with %j is rejected by name', (...row) => check(row));
 
 test('a config that an earlier release stored opens, and can be changed', async () => {
   const value = { subject: 'old', aliasForDeks: 'y', validateRules: true, normalize: 'no', defaultMetadata: 5 };

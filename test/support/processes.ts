@@ -217,7 +217,7 @@ export function cpuMs({ process: { exit }, ready }: ServedBroker): number {
   return (Number(user) + Number(system)) * TICK_MS;
 }
 
-/** Above 10080, the highest port that `fetch` and browsers refuse. */
+/** Above 10080, the highest port that `fetch` and browsers reject. */
 const FIRST_PORT = 10_100;
 const FIRST_RESERVATION_PORT = 30_000;
 const PORT_GROUPS = 2475;

@@ -31,7 +31,7 @@ export class QuotaClient {
     const ops = Object.entries(values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
     const body = { entries: [{ entity, ops }] };
     const [entry] = (await this.connection.send(alterClientQuotasRequest, alterClientQuotasResponse, 1, body)).entries;
-    if (entry?.errorCode !== 0) throw new Error(`the quota is refused: ${entry?.errorMessage}`);
+    if (entry?.errorCode !== 0) throw new Error(`the quota is rejected: ${entry?.errorMessage}`);
   }
 
   /** Sends a batch with one value of this size. With acks=0, the promise is rejected when the connection closes. */

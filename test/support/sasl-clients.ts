@@ -22,12 +22,12 @@ export async function withClient<T>(
   }
 }
 
-/** The topics that a client sees; 'refused' when authentication or the TLS handshake fails. */
-export async function visibleTopics(properties: Readonly<Record<string, string>>): Promise<string[] | 'refused'> {
+/** The topics that a client sees; 'rejected' when authentication or the TLS handshake fails. */
+export async function visibleTopics(properties: Readonly<Record<string, string>>): Promise<string[] | 'rejected'> {
   try {
     return (await withClient(properties, listTopics)).map(({ name }) => name).sort();
   } catch (error) {
-    if (/Authentication failed|SSL handshake failed/.test(String(error))) return 'refused';
+    if (/Authentication failed|SSL handshake failed/.test(String(error))) return 'rejected';
     throw error;
   }
 }
@@ -37,5 +37,5 @@ export async function mechanismsOf(properties: Readonly<Record<string, string>>,
   const results = await Promise.all(
     MECHANISMS.map((mechanism) => visibleTopics({ ...properties, ...saslProperties(name, password, mechanism) })),
   );
-  return MECHANISMS.filter((_, i) => results[i] !== 'refused');
+  return MECHANISMS.filter((_, i) => results[i] !== 'rejected');
 }

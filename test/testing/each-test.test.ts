@@ -29,6 +29,6 @@ test('a failed test names skipped and deleted records, and the hooks outlast the
   ]);
 });
 
-test.each([-1, 1.5, '10s'])('restoreTimeoutMs %s is refused', (restoreTimeoutMs) => {
+test.each([-1, 1.5, '10s'])('restoreTimeoutMs %s is rejected', (restoreTimeoutMs) => {
   expect(() => registerOptions({ restoreTimeoutMs } as never)).toThrow('restoreTimeoutMs must be a whole number');
 });

@@ -41,7 +41,7 @@ test('a header may name the schema', async () => {
   expect((await broker.records('named'))[0]?.json()).toEqual({ total: 5 });
 });
 
-test('a record that does not fit, and a topic without a schema, are refused', async () => {
+test('a record that does not fit, and a topic without a schema, are rejected', async () => {
   await register('strict-value', RECORD);
   const produce = (topic: string) => broker.produce(topic, [{ value: { total: 'x' }, schema: true }]);
   await expect(produce('strict')).rejects.toThrow('total: a number is needed, received "x"');

@@ -48,7 +48,7 @@ describe('options', () => {
     ],
     [{ topics: [{ name: 'a', records: [{ text: 'x' }] }] }, 'a record takes no option "text"; it takes key, value'],
   ];
-  test.each(mistakes)('%j is refused, and the error names the mistake', async (options, message) => {
+  test.each(mistakes)('%j is rejected, and the error names the mistake', async (options, message) => {
     await expect(start(options)).rejects.toThrow(message);
   });
 
@@ -157,7 +157,7 @@ describe('records', () => {
 });
 
 describe('consumers', () => {
-  test('a wait refuses a timeoutMs that is no number, and takes digits from a variable', async () => {
+  test('a wait rejects a timeoutMs that is no number, and takes digits from a variable', async () => {
     const broker = await start({ topics: ['orders'] });
     const waits = (timeoutMs: unknown) => [
       () => broker.waitForRecords('orders', 1, { timeoutMs: timeoutMs as number }),
@@ -243,14 +243,14 @@ describe('faults', () => {
     await admin.disconnect();
   });
 
-  test('an unknown API or error name is refused with a suggestion', async () => {
+  test('an unknown API or error name is rejected with a suggestion', async () => {
     const broker = await start();
     expect(() => broker.fail('Produse', 'NONE')).toThrow('Kafka has no API "Produse"; did you mean Produce?');
     expect(() => broker.fail('Fetch', 'NOT_LEADER')).toThrow('did you mean NOT_LEADER_OR_FOLLOWER?');
   });
 });
 
-describe('wrong arguments of calls are refused', () => {
+describe('wrong arguments of calls are rejected', () => {
   const wrongCalls: [string, (broker: Broker) => unknown, string][] = [
     [
       'a date as text',

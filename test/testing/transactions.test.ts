@@ -43,7 +43,7 @@ test('a wait for the records of an open transaction says why it fails', async ()
   await expect.poll(failure).toContain('an open transaction holds back');
 });
 
-test('records refuses an unknown option, because it would ignore it', async () => {
+test('records rejects an unknown option, because it would ignore it', async () => {
   const { records } = await start({ topics: ['t'] });
   await expect(Reflect.apply(records, undefined, ['t', { isolation: 'read_uncommitted' }])).rejects.toThrow(
     'takes no option "isolation"',

@@ -64,7 +64,7 @@ test('each job that builds earlier releases checks out the history', () => {
   expect(checkouts).toMatchObject([{ 'fetch-depth': 0 }, { 'fetch-depth': 0 }]);
 });
 
-test('npm gets a staged version, because it refuses a direct one from tokens and new trusted publishers', () => {
+test('npm gets a staged version, because it rejects a direct one from tokens and new trusted publishers', () => {
   const commands = release['npm']?.steps?.map(({ run }) => run).join('\n');
   expect(commands?.match(/npm (?:stage )?publish/g)).toEqual(['npm stage publish']);
 });

@@ -1,4 +1,4 @@
-/** Goal: the doctor and the log have every real refusal, also by HTTP, and none for the extras of ottla's own tools. */
+/** Goal: the doctor and the log have every real authorization failure, also by HTTP, and none for the extras of ottla's own tools. */
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { listConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import type { KafkaClient } from '../../../src/client/index.ts';
@@ -95,7 +95,7 @@ test('ottla ui says what its user may not read, and causes no authorization fail
 test.each([
   [saslSettingsOf('bob', 'SASL_SSL', 'swordfish'), 'Invalid username or password'],
   [{}, 'speaks TLS'],
-])('ottla ui does not start with settings that the broker refuses (%#)', async (settings, reason) => {
+])('ottla ui does not start with settings that the broker rejects (%#)', async (settings, reason) => {
   const { code, stdout, stderr } = await run('ui --port 0', settings, false);
   expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining(reason)]);
 });

@@ -1,4 +1,4 @@
-/** Goal: the doctor says that no controller leads only when a broker keeps the question, and not when a Kafka refuses it. */
+/** Goal: the doctor says that no controller leads only when a broker keeps the question, and not when a Kafka rejects it. */
 import { afterEach, expect, test } from 'vitest';
 import { listGroupsRequest, listGroupsResponse } from '../../../src/common/protocol/messages/16-list-groups.ts';
 import {
@@ -51,7 +51,7 @@ test('a broker that keeps the question knows no leader', async () => {
   expect(await examine()).toEqual({ rules: ['no-active-controller'], isChecked: false });
 });
 
-test('a Kafka that does not know the question, refuses it or hangs up causes no finding', async () => {
+test('a Kafka that does not know the question, rejects it or hangs up causes no finding', async () => {
   const { broker, examine } = await startKafka();
   const nothing = { rules: [], isChecked: false };
   expect(await examine()).toEqual(nothing);

@@ -1,4 +1,4 @@
-/** Goal: the refusals of a running broker reach the doctor, the verdicts and failed waits, and `restore` leaves none behind. */
+/** Goal: the error responses of a running broker reach the doctor, the statuses and failed waits, and `restore` leaves none behind. */
 import { expect, test } from 'vitest';
 import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
 import { metadataRequest, metadataResponse } from '../../../src/common/protocol/messages/03-metadata.ts';
@@ -75,7 +75,7 @@ test.each([
   },
 );
 
-test('a member that cannot join a group of another type is a finding after one refusal', async () => {
+test('a member that cannot join a group of another type is a finding after one rejection', async () => {
   const { broker, connection } = await withTopic();
   await consume(broker, 'g', 't');
   const join = { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] };
@@ -92,7 +92,7 @@ test('the error of a fault is no finding, and a real one behind a fault is', asy
   expect(await problems(broker)).toMatchObject([{ sentence: expect.stringContaining('MESSAGE_TOO_LARGE') }]);
 });
 
-test("the controller's refusal of a topic explains the search for it", async () => {
+test("the controller's rejection of a topic explains the search for it", async () => {
   const { broker, connection } = await withTopic();
   const topics = [{ name: 'invoices', numPartitions: 1, replicationFactor: 0 }];
   await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 1000 });
@@ -165,7 +165,7 @@ test('a transaction that has timed out is a finding, although one fencing is nor
   ]);
 });
 
-test('restore forgets refusals, and excuses an old client for the topic that it has deleted', async () => {
+test('restore forgets rejections, and excuses an old client for the topic that it has deleted', async () => {
   const { broker, connection } = await withTopic();
   const state = await broker.remember();
   await broker.produce('temporary', ['a']);

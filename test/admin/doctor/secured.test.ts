@@ -127,7 +127,7 @@ describe('a doctor that authenticates', () => {
     expect(granted.findings[0]?.evidence).toEqual(['only the users in super.users may see them']);
   });
 
-  test('a refused client is named with the command that grants its permission', async () => {
+  test('a rejected client is named with the command that grants its permission', async () => {
     const client = await clientOf(broker.bootstrapServers, { ...saslSettingsOf('eve'), 'client.id': 'billing' });
     const create = async () =>
       (await createTopics(client, [{ name: 'bills', numPartitions: 1, replicationFactor: 1 }])).get('bills');

@@ -138,8 +138,8 @@ test.each<[WaitSubject, ErrorName | undefined, Scenario, string | undefined]>([
     { fenced: [3], offsetsFactor: 4 },
     'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
-])('the wait for %j after %s in %j has the cause %j', (subject, refusal, scenario, text) => {
-  const wait = new OperationWait(subject, 0).recordError(refusal && namedError(refusal));
+])('the wait for %j after %s in %j has the cause %j', (subject, errorName, scenario, text) => {
+  const wait = new OperationWait(subject, 0).recordError(errorName && namedError(errorName));
   expect(findBlockingCause(wait, surveyOf(scenario), undefined)?.text).toBe(text);
 });
 

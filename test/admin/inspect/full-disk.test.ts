@@ -45,7 +45,7 @@ test('a broker that has fenced itself is reported as a full disk', async () => {
   await until('broker 2 leads', () => full.internals.replicaManager.get('t', 0)?.isLeader);
   for (const disk of [records, room]) disk.fail('ENOSPC', 'write');
   space = FULL;
-  await expect(produceBatch(await connect(full), 't', 0, ['refused'])).rejects.toThrow('produce failed with 56');
+  await expect(produceBatch(await connect(full), 't', 0, ['rejected'])).rejects.toThrow('produce failed with 56');
   await until('it is fenced', () => nodes.get(1)?.view.metadata.topic('one')?.partitions[0]?.leader === -1);
 
   const { doctor } = await call(address);

@@ -91,7 +91,7 @@ test('the error of a test call has its outcome, in the library and over HTTP', a
   expect([JSON.parse(answer), parseErrorResponse(answer)]).toMatchObject([refused, refused]);
 });
 
-test('a config value that cannot be parsed is refused like one that the broker rejects', async () => {
+test('a config value that cannot be parsed has the same outcome as one that the broker rejects', async () => {
   for (const configs of [{ 'retention.ms': 'soon' }, { 'min.insync.replicas': 0 }])
     await expect(bench.broker.createTopic({ name: 'invalid', configs })).rejects.toMatchObject({
       errorName: 'INVALID_CONFIG',

@@ -1,5 +1,5 @@
 /**
- * Goal: every tool can log in, and one that is refused ends by itself. A script gets the exception of Kafka's clients, a person
+ * Goal: every tool can log in, and one that is rejected ends by itself. A script gets the exception of Kafka's clients, a person
  * gets advice that works, and nobody gets a password.
  */
 
@@ -74,7 +74,7 @@ describe('OTTLA_COMMAND_CONFIG', () => {
   );
 });
 
-describe('a connection that is refused', () => {
+describe('a connection that is rejected', () => {
   const tls = (more: Record<string, string>) => ({ 'security.protocol': 'SSL', ...more });
   const stranger = certified('CN=stranger', {}, otherAuthority);
   const wrongPassword = saslPlainSettings('alice', 'wrong-secret');
@@ -142,7 +142,7 @@ describe('a connection that is refused', () => {
     'consume @ orders',
     'produce @ orders',
     'ready @ --wait 1h',
-  ])('%s does not wait for a broker that refuses it', async (line) => {
+  ])('%s does not wait for a broker that rejects it', async (line) => {
     expect((await run(line, {})).text).toContain('requires authentication');
     expect((await run(line, wrongPassword)).text).toContain('Invalid username or password');
   });
@@ -159,7 +159,7 @@ test.each([
 
 test.each([
   ['gives no token', { 'sasl.oauthbearer.token.endpoint.url': 'file:/no/such/token' }, "check the provider's address"],
-  ['is refused', {}, "only the broker's log says why"],
+  ['is rejected', {}, "only the broker's log says why"],
 ])('authentication whose provider or token %s does not blame a password', async (_, more, advice) => {
   const options = 'unsecuredLoginStringClaim_sub=bob unsecuredLoginListClaim_scope=",other"';
   const login = { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': `${OAUTH_BEARER_MODULE} required ${options};` };

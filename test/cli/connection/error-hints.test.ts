@@ -1,4 +1,4 @@
-/** Goal: a person who is refused reads only true sentences, and following them leads to a client that works. */
+/** Goal: a person who is rejected reads only true sentences, and following them leads to a client that works. */
 
 import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -106,7 +106,7 @@ describe('a broker with --user, --tls and --acls', () => {
     expect((await run('weak', line)).text).toContain('There are no topics, or none that you may see.');
   });
 
-  test('a refused consumer does not wait for a topic that is only hidden', async () => {
+  test('a rejected consumer does not wait for a topic that is only hidden', async () => {
     const { stderr } = await run('weak', 'kafka-console-consumer @ --topic orders --group bill');
     expect(stderr).toContain('--operation Read');
     expect(stderr).not.toMatch(/no topic is named|unknown topic|Waiting/);

@@ -27,7 +27,7 @@ describe('a pattern', () => {
     ['a\\', 'Unescaped trailing backslash near index 2\na\\'],
     ['(a|b', 'Unclosed group near index 4\n(a|b'],
     ['x(y[z)', 'Unclosed character class near index 5\nx(y[z)\n     ^'],
-  ])('%s is refused', (pattern, message) => {
+  ])('%s is rejected', (pattern, message) => {
     expect(() => javaRegex(pattern)).toThrow(expect.objectContaining({ message }));
   });
 });

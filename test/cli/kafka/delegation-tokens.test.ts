@@ -49,8 +49,8 @@ test('a script gets the text of Kafka for the whole life of a token', async () =
 });
 
 test("another user's token needs CreateTokens to make it, and Describe or DescribeTokens to see it", async () => {
-  const refused = await broker.run(tool, 'bob', `${CREATE} --owner-principal User:dora`, { terminal: true });
-  expect(refused.stderr).toContain('--allow-principal User:bob --operation CreateTokens --user-principal User:dora\n');
+  const rejected = await broker.run(tool, 'bob', `${CREATE} --owner-principal User:dora`, { terminal: true });
+  expect(rejected.stderr).toContain('--allow-principal User:bob --operation CreateTokens --user-principal User:dora\n');
   await broker.allow('bob', '--operation CreateTokens --user-principal User:dora');
   const first = await create('bob', ' --owner-principal User:dora');
   const second = await create('admin', ' --owner-principal User:dora');
@@ -79,7 +79,7 @@ test.each([
   ['--expire --hmac A-A --expiry-time-period -1', 'Illegal base64 character 2d\n'],
   [`${CREATE} --renewer-principal bob`, 'expected a string in format principalType:principalName but got bob\n'],
   [`${CREATE} --renewer-principal Group:x`, 'org.apache.kafka.common.errors.InvalidPrincipalTypeException: '],
-])('%s is refused', async (line, text) => {
+])('%s is rejected', async (line, text) => {
   const { code, stderr } = await broker.run(tool, 'alice', line);
   expect([code, stderr.slice(0, text.length)]).toEqual([1, text]);
 });

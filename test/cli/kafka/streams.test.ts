@@ -66,7 +66,7 @@ test('a reset answers in JSON, and changes nothing in a dry run', async () => {
   expect(await topics()).not.toContain('app-again');
 });
 
-test('refused resets and dry runs keep topics and members', async () => {
+test('rejected resets and dry runs keep topics and members', async () => {
   const before = await topics();
   expect(await reset('app-running --force')).toMatchObject({
     code: 1,
@@ -111,7 +111,7 @@ test.each([
 });
 
 test('streams groups need their feature and their protocol, and known classes', async () => {
-  const refused = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
+  const rejected = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
   const broker = await startBroker({
     config: {
       'group.coordinator.rebalance.protocols': 'classic',
@@ -119,14 +119,14 @@ test('streams groups need their feature and their protocol, and known classes', 
     },
   });
   expect(await sendRawRequest(broker.bootstrapServers, [88, 1, {}]).finally(() => broker.close())).toMatchObject(
-    refused,
+    rejected,
   );
   await expect(startBroker({ config: { 'group.streams.assignors': 'my.Assignor' } })).rejects.toThrow(
     'can name sticky',
   );
   await bench.run(features, ['disable', '--feature', 'streams.version']);
   for (const apiKey of [88, 93])
-    expect(await sendRawRequest(bench.broker.bootstrapServers, [apiKey, 0, {}])).toMatchObject(refused);
+    expect(await sendRawRequest(bench.broker.bootstrapServers, [apiKey, 0, {}])).toMatchObject(rejected);
   expect((await groups('--describe --group app-running')).code).toBe(1);
   expect((await reset('unknown')).code).toBe(0);
 });

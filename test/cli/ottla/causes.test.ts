@@ -109,7 +109,7 @@ test.concurrent('an error response that is retried is named once during the wait
     file: 'patient.properties',
   });
   expect(await first.code).toBe(0);
-  const refusals = {
+  const rejections = {
     Produce: 'NOT_ENOUGH_REPLICAS',
     ListOffsets: 'OFFSET_NOT_AVAILABLE',
     FindCoordinator: 'COORDINATOR_NOT_AVAILABLE',
@@ -117,7 +117,7 @@ test.concurrent('an error response that is retried is named once during the wait
     CreatePartitions: 'NOT_CONTROLLER',
     DeleteTopics: 'NOT_CONTROLLER',
   } as const;
-  const faults = await Promise.all(Object.entries(refusals).map(([api, error]) => broker.fault({ api, error })));
+  const faults = await Promise.all(Object.entries(rejections).map(([api, error]) => broker.fault({ api, error })));
   const patient = ['produce orders', 'produce orders -X transactional.id=other', 'topics create later'].map((line) =>
     start(broker.bootstrapServers, line, { file: 'patient.properties' }),
   );
@@ -125,18 +125,18 @@ test.concurrent('an error response that is retried is named once during the wait
   const kafkas = start(broker.bootstrapServers, 'kafka-get-offsets --topic orders');
   await Promise.all([kafkas, ...runs].map(({ code }) => code));
   expect(kafkas.text()).toMatch(KAFKA_TEXTS);
-  const refusal = Object.values(refusals).join('|');
+  const rejection = Object.values(rejections).join('|');
   for (const { line, text, io } of runs) {
     expect(text(), line).not.toMatch(KAFKA_TEXTS);
     if (/^\w+ (?:$|describe)/.test(line)) continue;
-    expect(io.stderr.text.replaceAll(/^.*waiting, because.*$/gm, ''), line).toMatch(new RegExp(refusal));
+    expect(io.stderr.text.replaceAll(/^.*waiting, because.*$/gm, ''), line).toMatch(new RegExp(rejection));
   }
   await until('all have said why they wait', () => patient.every(({ text }) => text() !== ''));
   for (const fault of faults) await fault.remove();
   for (const { code, io, line } of patient) {
     expect(await code, line).toBe(0);
     expect(io.stderr.text, line).toMatch(
-      new RegExp(`^ottla \\w+: waiting, because the broker answers (?:${refusal}).*\\n$`),
+      new RegExp(`^ottla \\w+: waiting, because the broker answers (?:${rejection}).*\\n$`),
     );
   }
 });

@@ -16,7 +16,7 @@ const NOW_MS = Date.UTC(2026, 11, 18, 12);
 const random = seededRandom(seedOf(47));
 const pick = <T>(items: readonly T[]): T => items[random.int(items.length)] as T;
 
-/** The value is undefined for a text that is refused. */
+/** The value is undefined for a text that is rejected. */
 interface Reading {
   readonly value: number | undefined;
   readonly isWarned: boolean;
@@ -24,8 +24,8 @@ interface Reading {
 type Case = Reading & { readonly text: string };
 type Place = readonly [name: string, read: (text: string) => Promise<Reading>];
 
-const REFUSED = { value: undefined, isWarned: false };
-const refused = (...texts: string[]): Case[] => texts.map((text) => ({ text, ...REFUSED }));
+const REJECTED = { value: undefined, isWarned: false };
+const rejected = (...texts: string[]): Case[] => texts.map((text) => ({ text, ...REJECTED }));
 const DURATION_UNITS = Object.entries({
   ...{ ms: 1, MS: 1, s: 1000, S: 1000, sec: 1000, m: 60_000, M: 60_000, Min: 60_000, minutes: 60_000 },
   ...{ h: 3_600_000, H: 3_600_000, Hours: 3_600_000, d: 86_400_000, DAYS: 86_400_000, w: 604_800_000 },
@@ -52,9 +52,9 @@ function timeCase(): Case {
   return { text: pick(forms), value: NOW_MS - value, isWarned };
 }
 
-const MONTHS = refused('6mo', '6 months', '1y', 'P6M');
-const DURATIONS = [...Array.from({ length: 40 }, durationCase), ...MONTHS, ...refused('5x', '1h30', '-5m')];
-const TIMES = [...Array.from({ length: 60 }, timeCase), ...MONTHS, ...refused('5x', '2026-02-30')];
+const MONTHS = rejected('6mo', '6 months', '1y', 'P6M');
+const DURATIONS = [...Array.from({ length: 40 }, durationCase), ...MONTHS, ...rejected('5x', '1h30', '-5m')];
+const TIMES = [...Array.from({ length: 60 }, timeCase), ...MONTHS, ...rejected('5x', '2026-02-30')];
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -111,7 +111,7 @@ function placesOfConfig(name: string): Place[] {
   };
   return Object.entries({ inSeed, atStart, inLibrary }).map(([at, read]) => [
     at,
-    (text) => read(text).catch(() => REFUSED),
+    (text) => read(text).catch(() => REJECTED),
   ]);
 }
 
@@ -134,7 +134,7 @@ test('sizes mean the same wherever they are accepted', async () => {
     return { text: `${count}${pick(['', ' '])}${unit}`, value: count * bytes, isWarned: /^(?:G|m|Gb)$/.test(unit) };
   });
   const places = [...(await optionsWith(/size|bytes/)), ...placesOfConfig('retention.bytes')];
-  await expectAgreement(places, [...cases, ...refused('1iB', '5x')]);
+  await expectAgreement(places, [...cases, ...rejected('1iB', '5x')]);
 });
 
 test('times mean the same wherever they are accepted', async () => {
@@ -148,7 +148,7 @@ test('times mean the same wherever they are accepted', async () => {
     const { afterMs, notes } = await parseQuery(`after:"${text}"`, NOW_MS);
     return { value: afterMs, isWarned: notes.length > 1 };
   };
-  const others = [inSeed, inSearch].map((read): Place => [read.name, (text) => read(text).catch(() => REFUSED)]);
+  const others = [inSeed, inSearch].map((read): Place => [read.name, (text) => read(text).catch(() => REJECTED)]);
   // A reset warns in its answer, which the tests of that command check.
   const [resets, rest] = [true, false].map((is) => options.filter(([name]) => name.startsWith('groups') === is));
   await expectAgreement([...(rest ?? []), ...others], TIMES);

@@ -1,6 +1,6 @@
 /**
  * Goal: no way to start brokers ignores an option of the table in silence. An option that it takes changes what the nodes are
- * started with, and any other one is refused or gets a warning. No node really starts here.
+ * started with, and any other one is rejected or gets a warning. No node really starts here.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -186,7 +186,7 @@ describe.each(STARTERS)('%s', (starter) => {
     expect(withoutEffect).toEqual([...(LATER[starter] ?? []), ...(UNDOING[starter] ?? [])]);
   });
 
-  test('refuses each other option, or warns of it', async () => {
+  test('rejects each other option, or warns of it', async () => {
     vi.mocked(startNode).mockRejectedValue(new KafkaError('INVALID_CONFIG', 'the trial ends'));
     vi.spyOn(Cluster, 'create').mockRejectedValue(new ClusterError('the trial ends'));
     for (const [name, option] of START_OPTIONS.filter(([, { acceptedBy }]) => !acceptedBy.includes(starter))) {
@@ -244,7 +244,7 @@ test('a cluster of release 0.3.0 keeps its --like-kafka, until --no-like-kafka',
   expect(await firstNodeOf('cluster', NOTHING, stored)).not.toContain('"--like-kafka"');
 });
 
-test('ottla cluster start NODE refuses each start option, or says that it has no effect', async () => {
+test('ottla cluster start NODE rejects each start option, or says that it has no effect', async () => {
   for (const [name, option] of optionsAcceptedBy('cluster')) {
     const off = option.negatedHelp?.cluster === undefined ? [] : [[flagOf(option).replace('--', '--no-')]];
     for (const words of [sampleOf(name, option).words, ...off]) {

@@ -61,7 +61,7 @@ const SLIPS_IN_VALUES = [
   ['a\u202f--command-config\u202fother.properties', 'type --command-config again'],
 ] as const;
 
-async function expectRefusal(line: string, sentence: string): Promise<void> {
+async function expectUsageError(line: string, sentence: string): Promise<void> {
   for (const isTerminal of [false, true]) {
     const { code, stdout, stderr: shown } = await run(line, { isTerminal });
     // At a terminal, ottla's own commands put the hint on a line of its own.
@@ -80,18 +80,18 @@ async function expectRefusal(line: string, sentence: string): Promise<void> {
 
 describe('without an address that the parser finds', () => {
   test.each(SLIPS)('%j changes nothing at the default broker', async (slip, sentence) => {
-    await expectRefusal(`kafka-topics ${slip} --delete --topic stock`, sentence);
-    await expectRefusal(`ottla topics --create --topic more ${slip}`, sentence);
-    await expectRefusal(`ottla topics empty stock ${slip}`, sentence);
-    await expectRefusal(`ottla consume stock --exit ${slip}`, sentence);
-    await expectRefusal(`ottla clear ${slip}`, sentence.includes('U+') ? sentence : 'too many arguments');
+    await expectUsageError(`kafka-topics ${slip} --delete --topic stock`, sentence);
+    await expectUsageError(`ottla topics --create --topic more ${slip}`, sentence);
+    await expectUsageError(`ottla topics empty stock ${slip}`, sentence);
+    await expectUsageError(`ottla consume stock --exit ${slip}`, sentence);
+    await expectUsageError(`ottla clear ${slip}`, sentence.includes('U+') ? sentence : 'too many arguments');
   });
 
   test.each(SLIPS_IN_VALUES)('the value %j changes nothing at the default broker', async (slip, sentence) => {
-    await expectRefusal(`kafka-topics --delete --topic stock --config ${slip}`, sentence);
-    await expectRefusal(`kafka-consumer-groups --delete --group ${slip}`, sentence);
-    await expectRefusal(`ottla consume stock --exit --group ${slip}`, sentence);
-    await expectRefusal(`ottla produce stock --key ${slip}`, sentence);
+    await expectUsageError(`kafka-topics --delete --topic stock --config ${slip}`, sentence);
+    await expectUsageError(`kafka-consumer-groups --delete --group ${slip}`, sentence);
+    await expectUsageError(`ottla consume stock --exit --group ${slip}`, sentence);
+    await expectUsageError(`ottla produce stock --key ${slip}`, sentence);
   });
 
   test("every one of Kafka's tools fails", async () => {
@@ -99,12 +99,12 @@ describe('without an address that the parser finds', () => {
     for (const name of names) {
       const { code, stderr } = await run(`${name} \u2013bootstrap-server NAMED`, { isTerminal: true });
       expect({ name, code, stderr }).toEqual({ name, code: 1, stderr: expect.stringContaining('en dash') });
-      // argparse4j refuses a plain word by itself.
+      // argparse4j rejects a plain word by itself.
       const isLenient = 'options' in ((await loadTool(name))?.tool ?? {}) || name === 'kafka-server-stop';
-      const refusal = isLenient
+      const usageError = isLenient
         ? /"extra" belongs to no option/
         : /(?:unrecognized\s+arguments|invalid\s+choice):\s+'extra/;
-      expect(await run(`${name} extra`), name).toMatchObject({ code: 1, stderr: expect.stringMatching(refusal) });
+      expect(await run(`${name} extra`), name).toMatchObject({ code: 1, stderr: expect.stringMatching(usageError) });
     }
   });
 
@@ -124,7 +124,7 @@ describe('without an address that the parser finds', () => {
     ['ottla serve --port 0 --override a=b\u00a0--data-dir\u00a0other', 'type --data-dir again'],
     ['ottla exec \u2013brokers 3 -- true', 'type --brokers again'],
     ['ottla \u2013help', 'unknown command "\u2013help". It has an en dash (U+2013).'],
-  ])('%j is refused', expectRefusal);
+  ])('%j is rejected', expectUsageError);
 
   test('the usage error is JSON when the command line asks for that', async () => {
     for (const command of ['kafka-topics --list', 'ottla topics --list', 'ottla topics']) {

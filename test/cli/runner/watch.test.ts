@@ -54,7 +54,7 @@ test('an old output is marked while the command gets no answer', async () => {
   await watching;
 });
 
-test('without a terminal, --watch is refused with an explanation', async () => {
+test('without a terminal, --watch is rejected with an explanation', async () => {
   const { code, stderr } = await ottla('topics --watch');
   expect(code).toBe(1);
   expect(stderr).toBe('ottla topics: --watch needs a terminal as its output. Leave it out.\n');

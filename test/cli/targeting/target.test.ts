@@ -163,7 +163,7 @@ describe('the options', () => {
   });
 
   test.each(['serve', 'exec -- node -v', 'cluster status', 'profile list', 'dump-log --files x', 'server-stop'])(
-    'are refused before %s, which connects to nothing',
+    'are rejected before %s, which connects to nothing',
     async (line) => {
       const outcome = await run(words(`-b LEFT ${line}`));
       expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringContaining('connects to no Kafka') });
@@ -177,7 +177,7 @@ describe('the options', () => {
     '-X brokers topics',
     '-X --bootstrap-server=host:9092 topics',
     'configs --describe --topic orders -b',
-  ])('%s is refused', async (line) => {
+  ])('%s is rejected', async (line) => {
     const outcome = await run(words(line), { env: envWithBrokers('left') });
     expect(outcome).toMatchObject({
       code: 1,
@@ -202,7 +202,7 @@ describe('the options', () => {
     '-b LEFT configs --describe --topic orders --bootstrap-server RIGHT',
     'configs --describe --topic orders -b LEFT -b RIGHT',
     '--command-config one configs --describe --topic orders --command-config two',
-  ])('%s is refused, because it names two', async (line) => {
+  ])('%s is rejected, because it names two', async (line) => {
     const outcome = await run(words(line), { env: envWithBrokers('left', 'right') });
     expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringMatching(/twice|two/) });
   });
@@ -346,7 +346,7 @@ describe('kafka-topics with a subcommand', () => {
     ['create RIGHT', 'belongs to no option'],
     ['list orders', 'no name'],
     ['delete orders', '--delete --topic NAME'],
-  ])('refuses "%s"', async (line, text) => {
+  ])('rejects "%s"', async (line, text) => {
     expect(await topicsTool(line, true)).toMatchObject({ code: 1, reached: [], stderr: expect.stringContaining(text) });
   });
 });

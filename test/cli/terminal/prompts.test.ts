@@ -125,9 +125,9 @@ describe('at a terminal', () => {
     const argv = ['--reset-offsets', '--group', 'billing', '--topic', 'orders', '--to-earliest'];
     expect(await committed('billing')).toBe('2');
     person.answers = [false];
-    const refused = await bench.run(consumerGroups, argv, atTerminal);
-    expect([refused.code, refused.stderr]).toEqual([1, 'kafka-consumer-groups: no offsets were changed\n']);
-    expect(plain(refused.stdout)).toMatch(/OLD-OFFSET +NEW-OFFSET\nbilling +orders +0 +2 +0/);
+    const rejected = await bench.run(consumerGroups, argv, atTerminal);
+    expect([rejected.code, rejected.stderr]).toEqual([1, 'kafka-consumer-groups: no offsets were changed\n']);
+    expect(plain(rejected.stdout)).toMatch(/OLD-OFFSET +NEW-OFFSET\nbilling +orders +0 +2 +0/);
     expect(await committed('billing')).toBe('2');
     person.answers = [true];
     await bench.run(consumerGroups, argv, atTerminal);
@@ -181,8 +181,8 @@ describe('at a terminal', () => {
   test('a topic chosen from a list is deleted only after a yes', async () => {
     await ensureTopicNew();
     person.answers = ['new', false];
-    const refused = await bench.run(topics, ['--delete'], atTerminal);
-    expect([refused.code, refused.stderr]).toEqual([1, 'kafka-topics: nothing was deleted\n']);
+    const rejected = await bench.run(topics, ['--delete'], atTerminal);
+    expect([rejected.code, rejected.stderr]).toEqual([1, 'kafka-topics: nothing was deleted\n']);
     person.answers = ['new', true];
     expect((await bench.run(topics, ['--delete'], atTerminal)).code).toBe(0);
     expect((await bench.run(topics, ['--list'])).stdout).not.toContain('new');

@@ -57,7 +57,7 @@ interface Log {
   endOfEpoch?: number;
 }
 
-/** A cluster whose partitions hold batches. It refuses a fetch with a wrong session epoch. */
+/** A cluster whose partitions hold batches. It rejects a fetch with a wrong session epoch. */
 async function fetchCluster(brokers = 1, leaders = [1]) {
   const cluster = await FakeCluster.start(brokers);
   opened.push(cluster);
@@ -243,7 +243,7 @@ describe('records', () => {
     expect(await take(fetcher, 1, 1)).toEqual(['0@1=b']);
   });
 
-  test('with a wrong CRC are refused', async () => {
+  test('with a wrong CRC are rejected', async () => {
     const { cluster, put, logs } = await fetchCluster();
     put(0, { baseOffset: 0, values: ['abcdefgh'] });
     const damaged = logs[0]?.batches[0];

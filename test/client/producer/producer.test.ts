@@ -27,7 +27,7 @@ interface Taken {
   readonly acks: number;
 }
 
-/** A cluster that accepts records. `refuse` can return an error code for a batch, or close the connection. */
+/** A cluster that accepts records. `reject` can return an error code for a batch, or close the connection. */
 async function produceCluster(brokers = 1, leaders = [1]) {
   const cluster = await FakeCluster.start(brokers);
   opened.push(cluster);
@@ -39,7 +39,7 @@ async function produceCluster(brokers = 1, leaders = [1]) {
     topic,
     taken,
     producerIds: 0,
-    refuse: (_batch: Taken, _broker: FakeBroker): number | 'close' => 0,
+    reject: (_batch: Taken, _broker: FakeBroker): number | 'close' => 0,
   };
   for (const broker of cluster.brokers) {
     broker.on(initProducerIdRequest, initProducerIdResponse, () => ({
@@ -52,7 +52,7 @@ async function produceCluster(brokers = 1, leaders = [1]) {
         topicId,
         partitionResponses: partitionData.map(({ index, records }) => {
           const one = takenOf(records ?? Buffer.alloc(0), index, broker.nodeId, body.acks);
-          const code = state.refuse(one, broker);
+          const code = state.reject(one, broker);
           if (code === 0) taken.push(one);
           return { index, errorCode: code === 'close' ? -2 : code, baseOffset: taken.length };
         }),
@@ -220,7 +220,7 @@ describe('failures', () => {
     const state = await produceCluster();
     let failures = 0;
     let next = 0;
-    state.refuse = (one) => {
+    state.reject = (one) => {
       if (one.sequence !== next) return 45;
       if (failures++ % 3 === 0) return failures % 2 === 0 ? 7 : 19;
       next += one.values.length;
@@ -239,7 +239,7 @@ describe('failures', () => {
 
   test('a batch is sent to the new leader when the leader has changed', async () => {
     const state = await produceCluster(2, [1]);
-    state.refuse = (_one, broker) => {
+    state.reject = (_one, broker) => {
       if (broker.nodeId === 2) return 0;
       state.topic.leaders = [2];
       state.cluster.leaderEpoch = 5;
@@ -255,7 +255,7 @@ describe('failures', () => {
   test('a batch is sent again when its connection is lost', async () => {
     const state = await produceCluster();
     let isFirst = true;
-    state.refuse = () => {
+    state.reject = () => {
       if (!isFirst) return 0;
       isFirst = false;
       return 'close';
@@ -270,7 +270,7 @@ describe('failures', () => {
 
   test('a permanent error fails only its batch, and the next batch starts a new epoch', async () => {
     const state = await produceCluster();
-    state.refuse = (one) => (one.values.includes('bad') ? 87 : 0);
+    state.reject = (one) => (one.values.includes('bad') ? 87 : 0);
     const { producer, results } = await producerOf(state.cluster);
     await producer.connectTopic('t');
     for (const value of ['good', 'bad', 'fine']) {
@@ -286,7 +286,7 @@ describe('failures', () => {
 
   test('a batch that the broker already has is a success', async () => {
     const state = await produceCluster();
-    state.refuse = () => 46;
+    state.reject = () => 46;
     const { producer, results } = await producerOf(state.cluster);
     await producer.connectTopic('t');
     producer.send('t', record('a'));
@@ -296,7 +296,7 @@ describe('failures', () => {
 
   test('a batch that is not delivered within delivery.timeout.ms fails', async () => {
     const state = await produceCluster();
-    state.refuse = () => 19;
+    state.reject = () => 19;
     const settings = { 'delivery.timeout.ms': '150', 'request.timeout.ms': '100' };
     const { producer, results } = await producerOf(state.cluster, settings);
     await producer.connectTopic('t');
@@ -316,7 +316,7 @@ describe('failures', () => {
     );
   });
 
-  test('a record that is too large is refused', async () => {
+  test('a record that is too large is rejected', async () => {
     const { cluster } = await produceCluster();
     const { producer } = await producerOf(cluster, { 'max.request.size': '1000' });
     await producer.connectTopic('t');
@@ -380,7 +380,7 @@ describe('settings', () => {
       { 'delivery.timeout.ms': '10' },
       /^delivery.timeout.ms should be equal to or larger than linger.ms \+ request.timeout.ms$/,
     ],
-  ])('%j is refused', async (settings, message) => {
+  ])('%j is rejected', async (settings, message) => {
     await expect(create(settings)).rejects.toThrow(message);
   });
 });

@@ -78,7 +78,7 @@ describe.each([0, 2])('transaction.version %d', (level) => {
       if (errorName === 'MESSAGE_TOO_LARGE') expect(() => send('x'.repeat(500))).toThrow('max.request.size');
       else {
         bench.broker.fail('Produce', errorName);
-        send('refused');
+        send('rejected');
       }
       await expect(transactions.commit()).rejects.toMatchObject({ errorName });
       await transactions.abort();
@@ -97,7 +97,7 @@ describe.each([0, 2])('transaction.version %d', (level) => {
     expect(await second.committed()).toEqual([]);
   });
 
-  test('records outside a transaction are refused', async () => {
+  test('records outside a transaction are rejected', async () => {
     const { transactions, send } = await open('outside');
     expect(() => send('early')).toThrow('before completing a call to initTransactions');
     await transactions.init();

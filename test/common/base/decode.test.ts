@@ -45,7 +45,7 @@ describe('decoding', () => {
   });
 
   it.each(['b=22\r\n', 'b=2\n', 'b=\nc=\n', 'b=é2\n', 'b=2\r\nc', 'a\n', 'a\nb\n', 'a\r\nb'])(
-    'refuses %j before or after UTF-16',
+    'rejects %j before or after UTF-16',
     (lines) => {
       const after = Buffer.concat([utf16('\uFEFFa=1\r\n'), Buffer.from(lines)]);
       expect(() => decodeText(after)).toThrow('mixes UTF-16 with another encoding in line 2');
@@ -88,7 +88,7 @@ describe('reading a file', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'ottla-decode-'));
   afterAll(() => rmSync(cwd, { recursive: true }));
 
-  it('reads up to the limit, and refuses a larger file without reading it', () => {
+  it('reads up to the limit, and rejects a larger file without reading it', () => {
     writeFileSync(join(cwd, 'f'), 'abcd');
     expect(readTextFile('f', { cwd, maxBytes: 4 })).toBe('abcd');
     truncateSync(join(cwd, 'f'), 17 * 1024 * 1024);

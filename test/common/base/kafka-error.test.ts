@@ -1,4 +1,4 @@
-/** Goal: refusing very many items of one request is cheap, and all other errors have a stack trace. */
+/** Goal: rejecting very many items of one request is cheap, and all other errors have a stack trace. */
 import { expect, test } from 'vitest';
 import { KafkaError, withoutStackTraces } from '../../../src/common/base/kafka-error.ts';
 

@@ -40,7 +40,7 @@ test.each([
   expect(tree?.kind === 'map' && [...tree.members.keys()]).toEqual(names);
 });
 
-test('YAML that is composed in pieces gives the same tree, or is refused too', () => {
+test('YAML that is composed in pieces gives the same tree, or is rejected too', () => {
   const random = seededRandom(seedOf(1));
   const sample = `%TAG !e! tag:e:
 ---
@@ -69,7 +69,7 @@ list:
       return JSON.stringify(trees, (_, value) => (value instanceof Map ? [...value] : plain(value)));
     } catch (error) {
       if (!(error instanceof TextError)) throw error;
-      return 'refused';
+      return 'rejected';
     }
   };
   const signs = ['', '', ' ', '\n', ',', ':', '-', '?', '#', '[', ']', '{', '}', '&c ', '"', 'z'];

@@ -1,4 +1,4 @@
-/** Goal: times are accepted as people type them, and unclear ones are refused instead of guessed. */
+/** Goal: times are accepted as people type them, and unclear ones are rejected instead of guessed. */
 import { expect, test } from 'vitest';
 import { parseTimestampInput, parseTimestampMs } from '../../../src/common/base/text/timestamps.ts';
 
@@ -53,7 +53,7 @@ test.each([
   '202612170600',
   '20261217060000',
   '1797000000',
-])('%j is refused', (text) => {
+])('%j is rejected', (text) => {
   expect(parseTimestampMs(text, nowMs)).toBeUndefined();
 });
 

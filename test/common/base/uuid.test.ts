@@ -1,4 +1,4 @@
-/** Goal: a UUID is converted between text and bytes without loss, and any other text is refused. */
+/** Goal: a UUID is converted between text and bytes without loss, and any other text is rejected. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { isUuid, uuidFromBytes, uuidToBytes, writeUuid } from '../../../src/common/base/uuid.ts';

@@ -53,6 +53,6 @@ test.each([
   ['# end\ufefflisteners=x', 'a byte order mark inside line 1'],
   ['\nlog.dirs=C:\\users', 'a malformed \\uxxxx encoding in line 2'],
   ['{\\rtf1\\ansi', 'is rich text'],
-])('%j is refused', (text, message) => {
+])('%j is rejected', (text, message) => {
   expect(() => decoded(text)).toThrow(message);
 });

@@ -1,4 +1,4 @@
-/** Goal: every kind of connection reaches a host whose first address refuses, and reports a refusal when all addresses do. */
+/** Goal: every kind of connection reaches a host whose first address refuses, and reports ECONNREFUSED when all addresses do. */
 
 import { X509Certificate } from 'node:crypto';
 import dns from 'node:dns';

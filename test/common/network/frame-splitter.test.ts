@@ -61,12 +61,12 @@ describe('frames from a byte stream', () => {
     ['above the limit', '00000065'],
     ['below zero', 'ffffffff'],
     ['that is the start of a TLS record', '16030100'],
-  ])('a size %s is refused before the frame arrives', (_name, hex) => {
-    const refused = expect.objectContaining({ errorName: 'INVALID_REQUEST' });
-    expect(() => new FrameSplitter(100, () => {}).push(Buffer.from(hex, 'hex'))).toThrow(refused);
+  ])('a size %s is rejected before the frame arrives', (_name, hex) => {
+    const rejected = expect.objectContaining({ errorName: 'INVALID_REQUEST' });
+    expect(() => new FrameSplitter(100, () => {}).push(Buffer.from(hex, 'hex'))).toThrow(rejected);
     const bytewise = new FrameSplitter(100, () => {});
     expect(() => {
       for (const byte of Buffer.from(hex, 'hex')) bytewise.push(Buffer.from([byte]));
-    }).toThrow(refused);
+    }).toThrow(rejected);
   });
 });

@@ -114,8 +114,8 @@ test('a request waits for SASL authentication, and fails when that fails', async
   });
   expect(await heartbeat(fake.port, tcpConnector, { saslConfig })).toMatchObject({ response: { isCaughtUp: true } });
   expect(tokens).toEqual(['\0node\0pw']);
-  const refused = await heartbeat(fake.port, tcpConnector, { saslConfig });
-  expect(refused.error).toMatchObject({
+  const rejected = await heartbeat(fake.port, tcpConnector, { saslConfig });
+  expect(rejected.error).toMatchObject({
     errorName: 'BROKER_NOT_AVAILABLE',
     message: 'Authentication failed: no',
   });

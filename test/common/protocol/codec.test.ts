@@ -45,8 +45,8 @@ describe('a message in several versions', () => {
   });
 
   test('null is accepted only in versions that allow it', () => {
-    const refused = expect.objectContaining({ errorName: 'INVALID_REQUEST' });
-    expect(() => encoded(1, { items: null })).toThrow(refused);
+    const rejected = expect.objectContaining({ errorName: 'INVALID_REQUEST' });
+    expect(() => encoded(1, { items: null })).toThrow(rejected);
     expect(sample.decode(new Reader(encoded(2, { items: null })), 2).items).toBeNull();
   });
 

@@ -87,8 +87,8 @@ describe('invalid bytes', () => {
   });
 });
 
-// Goal: an impossible length is refused before memory is allocated for it.
-test('an array with more elements than there are bytes left is refused', () => {
+// Goal: an impossible length is rejected before memory is allocated for it.
+test('an array with more elements than there are bytes left is rejected', () => {
   for (const schema of allSchemas) {
     for (const { version, name } of versionsOf(schema)) {
       if (!schema.isFlexible(version)) continue;
@@ -99,7 +99,7 @@ test('an array with more elements than there are bytes left is refused', () => {
 });
 
 // Goal: a frame of 100 MB cannot hold so many tiny elements that they take a hundred times its size when decoded.
-describe('a request with more elements than any client needs is refused', () => {
+describe('a request with more elements than any client needs is rejected', () => {
   const decode = (body: InputFields<typeof deleteGroupsRequest.fields>) => {
     const writer = new Writer();
     deleteGroupsRequest.encode(writer, 2, body);

@@ -46,7 +46,7 @@ test.each([
   ['_TIMED_OUT', /librdkafka makes such errors itself/],
   ['RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC', /librdkafka makes such errors itself/],
   [-185, /librdkafka makes such errors itself/],
-])('%j is refused', (name, message) => {
+])('%j is rejected', (name, message) => {
   expect(() => canonicalErrorName(name)).toThrow(message);
 });
 

@@ -40,7 +40,7 @@ describe('primitive types', () => {
     expect(readerOf(hex).int64()).toBe(value);
   });
 
-  test('an int64 that a number cannot hold exactly is refused, never rounded', () => {
+  test('an int64 that a number cannot hold exactly is rejected, never rounded', () => {
     expect(() => readerOf('0020000000000000').int64()).toThrow(/received 9007199254740992/);
     expect(() => written((writer) => writer.int64(2 ** 53))).toThrow(RangeError);
     expect(() => written((writer) => writer.int64(1.5))).toThrow(RangeError);
@@ -56,7 +56,7 @@ describe('primitive types', () => {
     ['uint32', -1],
     ['int32', 0.5],
     ['int16', Number.NaN],
-  ] as const)('%s refuses %d', (kind, value) => {
+  ] as const)('%s rejects %d', (kind, value) => {
     expect(() => written((writer) => writer[kind](value))).toThrow(/is outside the range of/);
   });
 
@@ -88,7 +88,7 @@ describe('primitive types', () => {
     expect(() => new Reader(bytes).compactString()).toThrow(/longer than 32767/);
   });
 
-  test('invalid UTF-8 is refused when the string would be too long to be written again', () => {
+  test('invalid UTF-8 is rejected when the string would be too long to be written again', () => {
     const bytes = Buffer.alloc(2 + 32_767, 0xff);
     bytes.writeInt16BE(32_767, 0);
     expect(() => new Reader(bytes).string()).toThrow(/not valid UTF-8/);
@@ -100,7 +100,7 @@ describe('primitive types', () => {
     expect(new Reader(writer.toBuffer()).string()).toBe('日'.repeat(10_922));
   });
 
-  test('a message that grows without end is refused', () => {
+  test('a message that grows without end is rejected', () => {
     const writer = new Writer();
     const long = 'x'.repeat(32_767);
     expect(() => {
@@ -124,7 +124,7 @@ describe('primitive types', () => {
     expect(() => readerOf(hex)[kind]()).toThrow(KafkaError);
   });
 
-  test('an unsigned varint of more than 32 bits is refused', () => {
+  test('an unsigned varint of more than 32 bits is rejected', () => {
     expect(() => readerOf('ffffffffff01').uvarint()).toThrow(KafkaError);
     expect(() => readerOf('ffffffff1f').uvarint()).toThrow(KafkaError);
   });

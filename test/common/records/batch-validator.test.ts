@@ -47,7 +47,7 @@ function valuesOf(bytes: Buffer): (string | undefined)[] {
   return values;
 }
 
-const refused = (errorName: string, message?: RegExp) =>
+const rejected = (errorName: string, message?: RegExp) =>
   message === undefined
     ? expect.objectContaining({ errorName })
     : expect.objectContaining({ errorName, message: expect.stringMatching(message) });
@@ -83,33 +83,33 @@ describe('a valid batch', () => {
   });
 });
 
-describe('a batch is refused for', () => {
+describe('a batch is rejected for', () => {
   test('damage, a large size or a wrong base offset', () => {
     const damaged = build(['abc']);
     damaged[65] = 1;
     expect(() => validate(damaged)).toThrowError(
-      refused('CORRUPT_MESSAGE', /^Record is corrupt \(stored crc = \d+\) in/),
+      rejected('CORRUPT_MESSAGE', /^Record is corrupt \(stored crc = \d+\) in/),
     );
     expect(() => validate(build(['x'.repeat(1000)]), { maxMessageBytes: 500 })).toThrowError(
-      refused('MESSAGE_TOO_LARGE'),
+      rejected('MESSAGE_TOO_LARGE'),
     );
     expect(() => validate(build(['a'], { baseOffset: 3 }))).toThrowError(
-      refused('INVALID_RECORD', /should be 0, but it is 3/),
+      rejected('INVALID_RECORD', /should be 0, but it is 3/),
     );
-    expect(() => validate(build(['a']).subarray(0, 60))).toThrowError(refused('CORRUPT_MESSAGE'));
+    expect(() => validate(build(['a']).subarray(0, 60))).toThrowError(rejected('CORRUPT_MESSAGE'));
   });
 
   test('counts that do not match its records', () => {
     const lastDelta = (value: number) => recrc(build(['a', 'b']), (bytes) => bytes.writeInt32BE(value, 23));
     const count = (value: number) => recrc(build(['a', 'b']), (bytes) => bytes.writeInt32BE(value, 57));
-    expect(() => validate(lastDelta(-1))).toThrowError(refused('INVALID_RECORD', /invalid offset range/));
-    expect(() => validate(lastDelta(5))).toThrowError(refused('INVALID_RECORD', /Inconsistent batch offset range/));
-    expect(() => validate(count(0))).toThrowError(refused('INVALID_RECORD', /Invalid reported count/));
+    expect(() => validate(lastDelta(-1))).toThrowError(rejected('INVALID_RECORD', /invalid offset range/));
+    expect(() => validate(lastDelta(5))).toThrowError(rejected('INVALID_RECORD', /Inconsistent batch offset range/));
+    expect(() => validate(count(0))).toThrowError(rejected('INVALID_RECORD', /Invalid reported count/));
     const both = recrc(build(['a', 'b']), (bytes) => {
       bytes.writeInt32BE(2, 23);
       bytes.writeInt32BE(3, 57);
     });
-    expect(() => validate(both)).toThrowError(refused('INVALID_RECORD'));
+    expect(() => validate(both)).toThrowError(rejected('INVALID_RECORD'));
   });
 
   test('control records or a missing sequence number from a client', () => {
@@ -120,11 +120,11 @@ describe('a batch is refused for', () => {
       coordinatorEpoch: 0,
     });
     expect(() => validate(Buffer.from(marker))).toThrowError(
-      refused('INVALID_RECORD', /Clients are not allowed to write control records/),
+      rejected('INVALID_RECORD', /Clients are not allowed to write control records/),
     );
     expect(validate(Buffer.from(marker), { isFromClient: false, targetCodec: 'gzip' }).lastOffset).toBe(100);
     expect(() => validate(build(['a'], { producerId: 4 }))).toThrowError(
-      refused('INVALID_RECORD', /Invalid sequence number -1/),
+      rejected('INVALID_RECORD', /Invalid sequence number -1/),
     );
   });
 
@@ -153,25 +153,25 @@ describe('a batch is refused for', () => {
 
   test('the timestamp type LogAppendTime from a producer', () => {
     const bytes = build(['a'], { timestampType: 'LogAppendTime' });
-    expect(() => validate(bytes, { timestampType: 'LogAppendTime' })).toThrowError(refused('INVALID_TIMESTAMP'));
+    expect(() => validate(bytes, { timestampType: 'LogAppendTime' })).toThrowError(rejected('INVALID_TIMESTAMP'));
   });
 });
 
 // Goal: a batch of a few KB cannot take gigabytes of memory or hours of processor time.
-describe('a small batch is refused when it decompresses to', () => {
+describe('a small batch is rejected when it decompresses to', () => {
   test('one very large value', () => {
     const builder = new BatchBuilder();
     builder.append(NOW, null, Buffer.alloc(65 * 1024 * 1024));
     const bytes = builder.finish({ codec: 'zstd' });
     expect(bytes.length).toBeLessThan(10_000);
-    expect(() => validate(bytes)).toThrow(refused('MESSAGE_TOO_LARGE'));
+    expect(() => validate(bytes)).toThrow(rejected('MESSAGE_TOO_LARGE'));
   });
 
   test('millions of headers', () => {
     const builder = new BatchBuilder();
     const headers = Array(1_000_000).fill({ key: '', value: null });
     for (let i = 0; i < 5; i++) builder.append(NOW, null, null, headers);
-    expect(() => validate(builder.finish({ codec: 'zstd' }))).toThrow(refused('INVALID_RECORD', /too many/));
+    expect(() => validate(builder.finish({ codec: 'zstd' }))).toThrow(rejected('INVALID_RECORD', /too many/));
   });
 });
 
@@ -209,10 +209,10 @@ describe('recompression', () => {
     expect(batch.codecId(result.bytes, 0)).toBe(1);
   });
 
-  test('a batch that grows beyond max.message.bytes is refused', () => {
+  test('a batch that grows beyond max.message.bytes is rejected', () => {
     const bytes = build(['x'.repeat(10_000)], { codec: 'gzip' });
     expect(() => validate(bytes, { targetCodec: 'none', maxMessageBytes: 1000 })).toThrowError(
-      refused('MESSAGE_TOO_LARGE'),
+      rejected('MESSAGE_TOO_LARGE'),
     );
   });
 });
@@ -232,13 +232,13 @@ describe('the records of a Produce request', () => {
   test('must have magic 2, and zstd needs request version 7', () => {
     const old = build(['a']);
     old[16] = 1;
-    expect(() => onlyBatchOfProduceRequest(old, 9)).toThrowError(refused('INVALID_RECORD', /with magic version 2/));
+    expect(() => onlyBatchOfProduceRequest(old, 9)).toThrowError(rejected('INVALID_RECORD', /with magic version 2/));
     old[16] = 3;
     expect(() => onlyBatchOfProduceRequest(old, 9)).toThrowError(
-      refused('CORRUPT_MESSAGE', /Invalid magic found in record: 3/),
+      rejected('CORRUPT_MESSAGE', /Invalid magic found in record: 3/),
     );
     const zstd = build(['a'], { codec: 'zstd' });
     expect(onlyBatchOfProduceRequest(zstd, 7)).toBe(zstd);
-    expect(() => onlyBatchOfProduceRequest(zstd, 6)).toThrowError(refused('UNSUPPORTED_COMPRESSION_TYPE'));
+    expect(() => onlyBatchOfProduceRequest(zstd, 6)).toThrowError(rejected('UNSUPPORTED_COMPRESSION_TYPE'));
   });
 });

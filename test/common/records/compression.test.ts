@@ -44,7 +44,7 @@ describe.each(CODECS)('%s', (codec) => {
 });
 
 // Goal: a batch of 1 MB cannot take seconds to decompress because it consists of blocks of one byte.
-describe('records in more blocks than any client makes are refused', () => {
+describe('records in more blocks than any client makes are rejected', () => {
   const MAX_BLOCKS = 16;
   const tooMany = expect.objectContaining({ errorName: 'CORRUPT_MESSAGE', message: expect.stringContaining('blocks') });
 

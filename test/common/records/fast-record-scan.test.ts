@@ -1,4 +1,4 @@
-/** Goal: the fast check of records accepts nothing that the full check refuses. */
+/** Goal: the fast check of records accepts nothing that the full check rejects. */
 
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
@@ -79,12 +79,12 @@ describe('the fast check of records', () => {
     expect(scan(bytes)).toBe(false);
   });
 
-  test('refuses a record without a key when keys are required', () => {
+  test('rejects a record without a key when keys are required', () => {
     expect(scan(build([{ key: Buffer.alloc(0) }, { key: Buffer.from('k') }]), true)).toBe(true);
     expect(scan(build([{ key: Buffer.from('k') }, {}]), true)).toBe(false);
   });
 
-  test('never accepts records that the cursor refuses, whatever bytes are damaged', () => {
+  test('never accepts records that the cursor rejects, whatever bytes are damaged', () => {
     const pick = seededRandom(seedOf(20261130)).int;
     let agreed = 0;
     for (let round = 0; round < 30_000; round++) {

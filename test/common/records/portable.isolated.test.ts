@@ -39,7 +39,7 @@ function attempt(decode: () => Buffer | string): string {
   try {
     return decode().toString('hex');
   } catch {
-    return 'refused';
+    return 'rejected';
   }
 }
 
@@ -66,8 +66,8 @@ describe.each([
     expect(total(portable)).toBeLessThan(1.1 * total(native));
   });
 
-  test('a damaged block is refused, or gives the bytes that the native package gives', () => {
-    let refused = 0;
+  test('a damaged block is rejected, or gives the bytes that the native package gives', () => {
+    let rejected = 0;
     for (let i = 0; i < 5000; i++) {
       const whole = native.compressSync(sample(200 + below(200), 2 + below(100)));
       const block = Buffer.from(whole.subarray(0, i % 5 === 0 ? sizeBytes + below(whole.length) : undefined));
@@ -78,9 +78,9 @@ describe.each([
         attempt(() => portable.uncompressSync(block)),
         block.toString('hex'),
       ).toBe(expected);
-      if (expected === 'refused') refused++;
+      if (expected === 'rejected') rejected++;
     }
-    expect(refused).toBeGreaterThan(1000);
+    expect(rejected).toBeGreaterThan(1000);
   });
 });
 
@@ -104,6 +104,6 @@ test.each([
   ['lz4', 'a match without a distance', lz4Frame('1061000000'), 'CORRUPT_MESSAGE'],
   ['lz4', 'more literal bytes than it has', lz4Frame('f0ffff0061'), 'CORRUPT_MESSAGE'],
   ['lz4', 'a match over the limit', lz4Frame(`1f610100${'ff'.repeat(100)}0000`), 'MESSAGE_TOO_LARGE'],
-] as const)('%s with %s is refused', (codec, _, hex, errorName) => {
+] as const)('%s with %s is rejected', (codec, _, hex, errorName) => {
   expect(() => decompress(codec, Buffer.from(hex, 'hex'), 1000)).toThrowError(expect.objectContaining({ errorName }));
 });

@@ -95,7 +95,7 @@ describe('a batch that Kafka wrote', () => {
     expect(batch.hasValidCrc(bytes, 0)).toBe(false);
   });
 
-  test('an int64 beyond the safe integers is refused, never rounded', () => {
+  test('an int64 beyond the safe integers is rejected, never rounded', () => {
     const bytes = Buffer.from(REAL_BATCH);
     bytes.writeBigInt64BE(2n ** 53n, 0);
     expect(() => batch.baseOffset(bytes, 0)).toThrowError(expect.objectContaining({ errorName: 'CORRUPT_MESSAGE' }));
@@ -192,7 +192,7 @@ describe('control batches', () => {
   });
 
   test.each([Infinity, -Infinity, 2 ** 53])(
-    'the producer id %d is refused, because it could not be read again',
+    'the producer id %d is rejected, because it could not be read again',
     (producerId) => {
       const marker = { producerId, producerEpoch: 1, isCommit: true, coordinatorEpoch: 0 };
       expect(() => buildEndTransactionMarker(1, marker)).toThrowError(
@@ -212,7 +212,7 @@ describe('control batches', () => {
     expect(types).toEqual([3, 6]);
   });
 
-  test('a marker whose value is too short is refused', () => {
+  test('a marker whose value is too short is rejected', () => {
     const bytes = build((builder) => builder.append(1, Buffer.alloc(4), Buffer.alloc(2)), { isControl: true });
     const cursor = new RecordCursor();
     cursor.open(bytes, 0);

@@ -7,16 +7,16 @@ const frameOf = (letter: string): Buffer =>
 const FRAME_BYTES = frameOf('a').length;
 
 /** Imitates Node's decoder for such frames. */
-function decoder({ readsAllFrames = true, refusesCutFrames = true }) {
+function decoder({ readsAllFrames = true, rejectsCutFrames = true }) {
   return vi.fn((data: Buffer) => {
-    if (refusesCutFrames && data.length % FRAME_BYTES !== 0) throw new Error('unexpected end of file');
+    if (rejectsCutFrames && data.length % FRAME_BYTES !== 0) throw new Error('unexpected end of file');
     const letters = Buffer.from(data.filter((_, i) => (i + 1) % FRAME_BYTES === 0));
     return readsAllFrames ? letters : letters.subarray(0, 1);
   });
 }
 
-test.each([{}, { readsAllFrames: false }, { refusesCutFrames: false }])(
-  'all frames are read and a cut one is refused, with a decoder in Node that has the faults %j',
+test.each([{}, { readsAllFrames: false }, { rejectsCutFrames: false }])(
+  'all frames are read and a cut one is rejected, with a decoder in Node that has the faults %j',
   async (faults) => {
     const zstdDecompressSync = decoder(faults);
     vi.resetModules();

@@ -51,7 +51,7 @@ test.each([
 });
 
 test.each(['RULE:^CN=(.*?),.*$/$1/l', 'RULE:^CN=(.*?),.*$/$1', 'DEFAULTS', 'RULE:(/x/', `RULE:(.*)/\${who}/`])(
-  'the rule %j is refused',
+  'the rule %j is rejected',
   (rules) => {
     expect(() => principalMapping(rules)).toThrow('ssl.principal.mapping.rules has an invalid rule');
   },

@@ -79,7 +79,7 @@ test('a damaged server certificate is replaced; a damaged authority is reported'
   expect(keep).toThrow(/ottla-ca-key.pem is damaged/);
 });
 
-test('a date after 2049 keeps its century, and a wrong subject is refused', () => {
+test('a date after 2049 keeps its century, and a wrong subject is rejected', () => {
   const { certificate } = createCa({ ...now, subject: 'CN=a', nowMs: Date.UTC(2049, 11, 1), validDays: 62 });
   expect(Date.parse(new X509Certificate(certificate).validTo)).toBe(Date.UTC(2050, 1, 1));
   expect(() => createCa({ ...now, subject: 'alice' })).toThrow(/must look like CN=alice.*received "alice"/);

@@ -177,12 +177,12 @@ async function recover(life: Life, plan: RoundPlan, clients: Omit<Clients, 'isOv
     await pause(forMs);
     const sinceMs = performance.now();
     const lanes = [...clients.world.topics.values()].flatMap((topic) => (topic.isThere ? topic.lanes : []));
-    const refused = (): Lane[] =>
+    const rejected = (): Lane[] =>
       // Clients do not write to a topic whose deletion failed: it may be gone.
       lanes.filter((lane) => lane.acknowledgedMs < sinceMs && lane.topic.isThere && lane.topic.lanes.includes(lane));
-    const isOver = (): boolean => refused().length === 0 || performance.now() > sinceMs + SOON_MS;
+    const isOver = (): boolean => rejected().length === 0 || performance.now() > sinceMs + SOON_MS;
     await inTime('the work after a full disk', work({ ...clients, isOver }));
-    const names = refused().map(({ ledger }) => ledger.name);
+    const names = rejected().map(({ ledger }) => ledger.name);
     // The clients lose the connection before the broker has logged its fatal error and its process has ended.
     const isLiving = (): boolean => life.ending === undefined;
     if (names.length > 0 && isLiving()) await Promise.race([life.ended, pause(SOON_MS)]);

@@ -10,14 +10,14 @@ import {
 } from '../../../src/common/protocol/messages/36-sasl-authenticate.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
 
-export type LoginOutcome = 'unreachable' | 'is refused' | 'gets in' | 'sees the secret topic';
+export type LoginOutcome = 'unreachable' | 'is rejected' | 'gets in' | 'sees the secret topic';
 
 /** Logs in once, as `name:password`, and asks for the topics. */
 export async function tryLogin(port: number, user: string, mechanism: string): Promise<LoginOutcome> {
   const connection = await connectTo(`127.0.0.1:${port}`).catch(() => undefined);
   if (connection === undefined) return 'unreachable';
   try {
-    if (!(await logIn(connection, user, mechanism))) return 'is refused';
+    if (!(await logIn(connection, user, mechanism))) return 'is rejected';
     // A controller closes the connection at this request.
     const answer = await connection.send(metadataRequest, metadataResponse, 9, { topics: null }).catch(() => undefined);
     return answer?.topics.some(({ name }) => name === 'secret') === true ? 'sees the secret topic' : 'gets in';

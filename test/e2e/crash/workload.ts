@@ -51,7 +51,7 @@ export interface Clients {
 }
 
 /** Returns true for an error code. Reports the error unless clients may retry it: a healthy broker returns no other errors. */
-export function isRefused(clients: Clients, what: string, errorCode: number): boolean {
+export function isRejected(clients: Clients, what: string, errorCode: number): boolean {
   if (errorCode === ErrorCode.NONE) return false;
   if (!errorInfo(errorCode).retriable) clients.report(`${what} was answered with ${errorNameOf(errorCode)}`);
   return true;
@@ -104,7 +104,7 @@ async function newProducerId(clients: Clients, connection: KafkaConnection): Pro
   const body = { transactionalId: null, transactionTimeoutMs: 0 };
   while (!clients.isOver()) {
     const answer = await connection.send(initProducerIdRequest, initProducerIdResponse, 4, body);
-    if (!isRefused(clients, 'InitProducerId', answer.errorCode)) return Number(answer.producerId);
+    if (!isRejected(clients, 'InitProducerId', answer.errorCode)) return Number(answer.producerId);
     await pause(5);
   }
   return -1;
@@ -150,9 +150,9 @@ async function sendBatch(
   const { responses } = await connection.send(produceRequest, produceResponse, 13, body);
   const answer = responses[0]?.partitionResponses[0];
   const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-  // After a refused batch, the broker refuses the next ones, too, until the first one was sent again.
+  // After a rejected batch, the broker rejects the next ones, too, until the first one was sent again.
   if (errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && isIdempotent && !isFirst) return true;
-  if (isRefused(clients, `Produce to ${lane.ledger.name}`, errorCode)) return true;
+  if (isRejected(clients, `Produce to ${lane.ledger.name}`, errorCode)) return true;
   const problem = lane.ledger.acknowledged(records, answer?.baseOffset ?? -1);
   if (problem !== undefined) clients.report(problem);
   clients.world.acknowledgedRecords += records.length;
@@ -176,7 +176,7 @@ async function deleteRecords(clients: Clients): Promise<void> {
     const answer = topics[0]?.partitions[0];
     // Retention may have moved the log start beyond the offset in the meantime.
     if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) continue;
-    isRefused(clients, `DeleteRecords of ${lane.ledger.name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    isRejected(clients, `DeleteRecords of ${lane.ledger.name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
   }
 }
 
@@ -235,7 +235,7 @@ async function commit(
   const body = { groupId: group, topics: [{ name, partitions }], ...from };
   const { topics } = await connection.send(offsetCommitRequest, offsetCommitResponse, 9, body);
   const errorCode = topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-  if (isRefused(clients, `OffsetCommit of ${group}`, errorCode)) return pause(5);
+  if (isRejected(clients, `OffsetCommit of ${group}`, errorCode)) return pause(5);
   register.acknowledged(value);
   clients.world.acknowledgedChanges++;
 }
@@ -247,7 +247,7 @@ async function deleteOffset(clients: Clients, connection: KafkaConnection, group
   const answer = await connection.send(offsetDeleteRequest, offsetDeleteResponse, 0, body);
   if (answer.errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return;
   const errorCode = answer.errorCode || (answer.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE);
-  if (!isRefused(clients, `OffsetDelete of ${group}`, errorCode)) register.acknowledged('');
+  if (!isRejected(clients, `OffsetDelete of ${group}`, errorCode)) register.acknowledged('');
 }
 
 async function deleteGroup(clients: Clients, connection: KafkaConnection, group: string): Promise<void> {
@@ -256,7 +256,7 @@ async function deleteGroup(clients: Clients, connection: KafkaConnection, group:
   const { results } = await connection.send(deleteGroupsRequest, deleteGroupsResponse, 2, { groupsNames: [group] });
   const errorCode = results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return;
-  if (!isRefused(clients, `DeleteGroups of ${group}`, errorCode))
+  if (!isRejected(clients, `DeleteGroups of ${group}`, errorCode))
     for (const register of registers) register.acknowledged('');
 }
 
@@ -294,7 +294,7 @@ async function createTopic(clients: Clients, connection: KafkaConnection, topic:
     timeoutMs: LONG_MS,
   };
   const answer = (await connection.send(createTopicsRequest, createTopicsResponse, 7, body)).topics[0];
-  if (isRefused(clients, `CreateTopics of ${name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)) return;
+  if (isRejected(clients, `CreateTopics of ${name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)) return;
   topic.configs.acknowledged(textOf(configs));
   topic.created(answer?.topicId ?? '');
   clients.world.acknowledgedChanges++;
@@ -306,7 +306,7 @@ async function deleteTopic(clients: Clients, connection: KafkaConnection, topic:
   topic.configs.sent('');
   const body = { topicNames: [name], timeoutMs: LONG_MS };
   const answer = (await connection.send(deleteTopicsRequest, deleteTopicsResponse, 5, body)).responses[0];
-  if (isRefused(clients, `DeleteTopics of ${name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)) return;
+  if (isRejected(clients, `DeleteTopics of ${name}`, answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)) return;
   topic.id.acknowledged('');
   topic.configs.acknowledged('');
   clients.world.acknowledgedChanges++;
@@ -317,7 +317,7 @@ async function changeConfigs(clients: Clients, connection: KafkaConnection, topi
   const configs = newConfigs(clients, topic);
   topic.configs.sent(textOf(configs));
   const errorCode = await alterConfigs(connection, name, configs);
-  if (isRefused(clients, `IncrementalAlterConfigs of ${name}`, errorCode)) return;
+  if (isRejected(clients, `IncrementalAlterConfigs of ${name}`, errorCode)) return;
   topic.configs.acknowledged(textOf(configs));
   clients.world.acknowledgedChanges++;
 }

@@ -45,7 +45,7 @@ export class Insider {
 
   /**
    * Prepares the broker for a request. `path` names the API, or one of its fields. Returns no values when the API needs none.
-   * When the broker refuses, the same fields get values that do not fit, so that the rest of the request stays the same.
+   * When the broker returns an error, the same fields get values that do not fit, so that the rest of the request stays the same.
    */
   async prepare(path: string, random: Random): Promise<FittingValues> {
     const [api = '', field] = path.split('.');

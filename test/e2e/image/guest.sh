@@ -20,7 +20,7 @@
 #   $guest stop $dir; exit
 #   ip netns delete guest
 #
-# The guest's only network is a tap device, so it can pull nothing. Its engine asks for no login, which is why `start` refuses a
+# The guest's only network is a tap device, so it can pull nothing. Its engine asks for no login, which is why `start` rejects a
 # network namespace with other devices than loopback. Published ports are at the guest's address; 9092 is also at localhost.
 #
 # Needs Debian's packages mmdebstrap, qemu-system-x86, buildah, e2fsprogs, iproute2, nftables and curl, and Docker's client.

@@ -21,7 +21,7 @@ test.each([
   ['hangs-kafkajs', 'killed-java', 'a wrong cause'],
   ['hangs-kafkajs', 'pauses-a-partition-java', 'a wrong place'],
   ['hangs-kafkajs', 'one-of-two-groups-hangs', 'a wrong client'],
-])('the truth of %s refuses the recording of %s as %s', (truth, recording, complaint) => {
+])('the truth of %s rejects the recording of %s as %s', (truth, recording, complaint) => {
   expect(checkRecording(scenarioNamed(truth), readRecording(scenarioNamed(recording))).join('\n')).toContain(complaint);
 });
 

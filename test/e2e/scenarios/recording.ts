@@ -33,7 +33,7 @@ export function writeRecording(scenario: Scenario, moments: readonly Moment[]): 
 async function evidenceOf(stage: Stage, group: string): Promise<GroupEvidence | undefined> {
   const response = await fetch(`${stage.kafka.url}/_/doctor/groups/${group}/evidence`);
   const text = await response.text();
-  if (!response.ok) throw new Error(`the evidence of ${group} is refused: ${text}`);
+  if (!response.ok) throw new Error(`the evidence of ${group} is rejected: ${text}`);
   return (JSON.parse(text) as GroupEvidence | null) ?? undefined;
 }
 

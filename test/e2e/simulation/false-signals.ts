@@ -1,6 +1,6 @@
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
-const MAX_REFUSAL_MS = 1500;
+const MAX_REFUSING_MS = 1500;
 
 export const NO_FALSE_SIGNAL_COUNTS = {
   /** Brokers that were fenced for a refused connection while they served clients. */
@@ -33,6 +33,6 @@ export class FalseSignals {
     if (!node?.isRunning || peers.length === 0) return;
     this.#cluster.trace(`${node.host} looks dead to ${peers}`);
     if (node.server?.internals.raft.isLeader) this.counts.falselyDeadControllers++;
-    internet.refuse(node.host, peers, random.int(MAX_REFUSAL_MS));
+    internet.refuse(node.host, peers, random.int(MAX_REFUSING_MS));
   }
 }

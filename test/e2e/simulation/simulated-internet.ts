@@ -232,7 +232,7 @@ export class SimulatedInternet {
   readonly #cuts = new Set<string>();
   readonly #held = new Map<string, (() => void)[]>();
   readonly #down = new Set<string>();
-  readonly #refusals = new Set<readonly string[]>();
+  readonly #refusedLinks = new Set<readonly string[]>();
   #nextPort = FIRST_EPHEMERAL_PORT;
 
   constructor(clock: SimulatedClock, random: Random) {
@@ -347,9 +347,9 @@ export class SimulatedInternet {
   /** For a while, a host looks dead to `peers`: connections between them break, and new ones are refused. */
   refuse(host: string, peers: readonly string[], durationMs: number): void {
     const links = peers.flatMap((peer) => [`${host}>${peer}`, `${peer}>${host}`]);
-    this.#refusals.add(links);
+    this.#refusedLinks.add(links);
     this.resetConnectionsOf(host, peers);
-    this.clock.schedule(durationMs, () => this.#refusals.delete(links));
+    this.clock.schedule(durationMs, () => this.#refusedLinks.delete(links));
   }
 
   /** The function with which a process listens on a port. */
@@ -385,7 +385,10 @@ export class SimulatedInternet {
   #accept(socket: SimulatedSocket, host: string, port: number): void {
     if (socket.destroyed || socket.process.clock.isDead || !this.isUp(host)) return;
     const bound = this.#ports.get(`${host}:${port}`);
-    if (bound === undefined || [...this.#refusals].some((links) => links.includes(`${socket.localAddress}>${host}`))) {
+    if (
+      bound === undefined ||
+      [...this.#refusedLinks].some((links) => links.includes(`${socket.localAddress}>${host}`))
+    ) {
       this.later(() => this.whenOpen(host, socket.process.host, () => socket.reset('ECONNREFUSED')));
       return;
     }

@@ -7,7 +7,7 @@
  * - Nothing can be renamed onto an open file.
  * - The names of Windows' devices cannot be used, with or without an extension.
  *
- * And there is no /proc. A refused call throws as on Windows. It is also written to the file `violations`, because the program
+ * And there is no /proc. A rejected call throws as on Windows. It is also written to the file `violations`, because the program
  * may swallow the error.
  */
 const fs = require('node:fs');
@@ -128,7 +128,7 @@ function locate(call, given) {
       .some((name) => DEVICE.test(name))
   ) {
     const why = 'the name is that of a device';
-    // Trying a file is the only way to find out about such names, so that is refused without blame.
+    // Trying a file is the only way to find out about such names, so that is rejected without blame.
     if (call === 'mkdir' || call === 'rename') violate('EINVAL', call, file, why);
     throw systemError('EINVAL', call, file, why);
   }
@@ -160,8 +160,8 @@ const TWO_PATHS = 'copyFile cp link rename symlink';
 
 /** @typedef {(...args: unknown[]) => unknown} Call */
 
-/** @type {(owner: Record<string, Call>, name: string, rules: (args: unknown[]) => unknown[], refuse: Call) => void} */
-function wrap(owner, name, rules, refuse) {
+/** @type {(owner: Record<string, Call>, name: string, rules: (args: unknown[]) => unknown[], reject: Call) => void} */
+function wrap(owner, name, rules, reject) {
   const real = owner[name];
   if (real === undefined) return;
   /** @type {Call} */
@@ -171,7 +171,7 @@ function wrap(owner, name, rules, refuse) {
     try {
       args = inside(() => rules(given));
     } catch (error) {
-      return refuse(error, given.at(-1));
+      return reject(error, given.at(-1));
     }
     return inside(() => real(...args));
   };
@@ -179,7 +179,7 @@ function wrap(owner, name, rules, refuse) {
 }
 
 /** @type {(call: string, error: Error & { code?: string }, options?: { throwIfNoEntry?: boolean }) => unknown} */
-function refuseAtOnce(call, error, options) {
+function rejectAtOnce(call, error, options) {
   if (call === 'exists') return false;
   if (error.code === 'ENOENT' && options?.throwIfNoEntry === false) return undefined;
   throw error;
@@ -192,7 +192,7 @@ for (const [calls, pathCount] of [
   for (const call of calls.split(/\s+/)) {
     /** @type {(args: unknown[]) => unknown[]} */
     const rules = (args) => check(call, pathCount, args);
-    wrap(fs, `${call}Sync`, rules, (error, options) => refuseAtOnce(call, error, options));
+    wrap(fs, `${call}Sync`, rules, (error, options) => rejectAtOnce(call, error, options));
     wrap(fs, call, rules, (error, done) => process.nextTick(done, call === 'exists' ? false : error));
     wrap(fs.promises, call, rules, (error) => Promise.reject(error));
   }
@@ -201,10 +201,10 @@ for (const [calls, pathCount] of [
 // As on macOS, only the native realpath corrects the letter case. Node's own keeps the spelling that it was given.
 /** @type {(args: unknown[]) => unknown[]} */
 const realpathRules = (args) => check('realpath', 1, args);
-wrap(fs, 'realpathSync', realpathRules, (error) => refuseAtOnce('realpath', error));
+wrap(fs, 'realpathSync', realpathRules, (error) => rejectAtOnce('realpath', error));
 wrap(fs, 'realpath', realpathRules, (error, done) => process.nextTick(done, error));
 wrap(fs.promises, 'realpath', realpathRules, (error) => Promise.reject(error));
-wrap(fs.realpathSync, 'native', realpathRules, (error) => refuseAtOnce('realpath', error));
+wrap(fs.realpathSync, 'native', realpathRules, (error) => rejectAtOnce('realpath', error));
 const correctingRealpath = fs.realpathSync;
 fs.realpathSync = Object.assign(
   /** @type {Call} */

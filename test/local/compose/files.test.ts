@@ -54,7 +54,7 @@ describe('variables', () => {
     expect(image(text, env)).toBe(expected);
   });
 
-  test('an error in a nested default names the variable; unclosed braces are refused', () => {
+  test('an error in a nested default names the variable; unclosed braces are rejected', () => {
     expect(() => image('${A:-${B:?is needed}}', {})).toThrow('the variable B must be set: is needed');
     expect(() => image('${A:?set $B}', { B: 'it' })).toThrow('the variable A must be set: set it');
     expect(() => image('${A:-${B}', {})).toThrow('"${B" is not a variable');
@@ -252,7 +252,7 @@ services:
     expect(services.map(({ image }) => image)).toEqual(['apache/kafka:4.0.0', 'ui', 'app']);
   });
 
-  test('circular extends and includes, and missing services, are refused', () => {
+  test('circular extends and includes, and missing services, are rejected', () => {
     expect(() => read(['services: { a: { extends: b }, b: { extends: a } }'])).toThrow('extends itself');
     expect(() => read(['include: compose-0.yml'])).toThrow('includes or extends itself');
     expect(() => read(['services: { a: { extends: b } }'])).toThrow('service a extends b, which does not exist');

@@ -397,7 +397,7 @@ services:
     environment: { KAFKA_NODE_ID: ${id}, KAFKA_PROCESS_ROLES: "broker,controller" ${environment} }
 `;
 
-  test('a changed file keeps the existing nodes, and refuses other controllers', async () => {
+  test('a changed file keeps the existing nodes, and rejects other controllers', async () => {
     const before = only(await plan(yaml('')));
     const former = [afterwards(before)];
     const same = only(await plan(yaml(''), { former }));

@@ -1,4 +1,4 @@
-/** Goal: text that a person has edited is encoded as it was meant, or refused with the place of the mistake. */
+/** Goal: text that a person has edited is encoded as it was meant, or rejected with the place of the mistake. */
 import { describe, expect, test } from 'vitest';
 import { avroFormat } from '../../../src/schema-registry/formats/avro/index.ts';
 import { jsonSchemaFormat } from '../../../src/schema-registry/formats/json-schema/index.ts';
@@ -72,7 +72,7 @@ test.each<[ParsedSchema, string, string]>([
   [DOCUMENT, '{"total":1,"state":"OLD"}', 'state: one of "NEW", 1 is needed, received "OLD"'],
   [DOCUMENT, '{"total":1,"name":"abcd"}', 'name: a string with a length up to 3 is needed, received "abcd"'],
   [DOCUMENT, '{"total":1,"other":1}', 'other: not allowed by the schema, received 1'],
-])('%# is refused: %s %s', (schema, text, message) => {
+])('%# is rejected: %s %s', (schema, text, message) => {
   expect(() => schema.fromJson(text)).toThrow(new Error(message));
 });
 

@@ -24,7 +24,7 @@ test.each([
   [`{${NEWEST},"format":"uuid","maxLength":1}`, '"x"', '"xx"'],
   [`{${NEWEST},"anyOf":[{"properties":{"a":true}}],"unevaluatedProperties":false}`, '{"a":1}', '{"b":1}'],
   [`{${NEWEST},"$dynamicAnchor":"n","type":"array","items":{"$dynamicRef":"#n"}}`, '[[]]', '[[1]]'],
-])('JSON Schema %s takes %s and refuses the other value', (text, right, wrong) => {
+])('JSON Schema %s takes %s and rejects the other value', (text, right, wrong) => {
   const schema = jsonSchemaFormat.parse(text, []);
   expect(schema.fromJson(right).toString()).toBe(right);
   expect(() => schema.fromJson(wrong)).toThrow(
@@ -56,7 +56,7 @@ test.each([
   ['["null","int","long"]', '{"long":1}', '0402', '{"int":2147483648}'],
   [TEXT_OR_MAP, '{"string":"hi"}', '02046869', '{"string":1}'],
   [TEXT_OR_MAP, '{"map":{"a":""}}', '040202610000', '{"map":{"a":1}}'],
-])('Avro %s takes %s and refuses the other value', (text, right, bytes, wrong) => {
+])('Avro %s takes %s and rejects the other value', (text, right, bytes, wrong) => {
   const schema = avroFormat.parse(text, []);
   const payload = schema.fromJson(right);
   if (bytes === undefined) expect(schema.toJson(payload)).toBe(right);
@@ -94,7 +94,7 @@ test.each([
   ],
   ['syntax = "proto3"; message M { bytes my_b = 1; }', '{"my_b":"YQ"}', '0a0161', '{"my_b":"","myB":""}'],
   ['syntax = "proto3"; message M { bytes b = 1; }', '{"b":"YQ=="}', '0a0161', '{"b":"hello"}'],
-])('Protobuf %s takes %s and refuses the other value', (text, right, bytes, wrong) => {
+])('Protobuf %s takes %s and rejects the other value', (text, right, bytes, wrong) => {
   const schema = protobufFormat.parse(text, []);
   expect(schema.fromJson(right).toString('hex', 1)).toBe(bytes);
   expect(() => schema.fromJson(wrong)).toThrow('is needed');

@@ -60,7 +60,7 @@ test('results of the broker and of the controller have the order of the request'
   });
 });
 
-test('the controller is not asked when the broker has refused everything', () => {
+test('the controller is not asked when the broker has rejected everything', () => {
   expect(run([resource(2, 'a'), resource(2, 'a')])).toMatchObject({
     asked: [],
     responses: [
@@ -70,7 +70,7 @@ test('the controller is not asked when the broker has refused everything', () =>
   });
 });
 
-test('configs of another broker are refused, unless that broker has forwarded the request', () => {
+test('configs of another broker are rejected, unless that broker has forwarded the request', () => {
   const other = [resource(4, '2', 'log.cleaner.threads')];
   other[0]?.configs.splice(0, 1, { name: 'log.cleaner.threads', configOperation: 0, value: '2' });
   expect(run(other).responses).toEqual([['2', 42]]);
@@ -82,7 +82,7 @@ test('an error of the controller fails the request', () => {
   expect(run([resource(2, 'a')], false, error).failure).toBe(error);
 });
 
-test('a read-only config is refused, and ignored when a controller of Apache Kafka has stored it', () => {
+test('a read-only config is rejected, and ignored when a controller of Apache Kafka has stored it', () => {
   expect(run([resource(4, '1', 'num.partitions')]).responses).toEqual([['1', 42]]);
   const stored = new Map([['num.partitions', '5']]);
   expect(services.config.withDynamic(stored, stored).number('num.partitions')).toBe(1);

@@ -1,4 +1,4 @@
-/** Goal: the broker advertises its requests and versions as Kafka 4.4 does, and refuses all others in the same way. */
+/** Goal: the broker advertises its requests and versions as Kafka 4.4 does, and rejects all others in the same way. */
 
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
@@ -80,7 +80,7 @@ describe('ApiVersions', () => {
     ['a cluster without node', { clusterId: 'c1' }, 'INVALID_REQUEST'],
     ['a node without cluster', { nodeId: 1 }, 'INVALID_REQUEST'],
     ['no software name', { clientSoftwareName: '' }, 'INVALID_REQUEST'],
-  ] as const)('v5 for %s is refused without keys and tags', async (_what, wanted, error) => {
+  ] as const)('v5 for %s is rejected without keys and tags', async (_what, wanted, error) => {
     const connection = await connectTo(await start({ clusterId: 'c1' }));
     const response = await connection.send(apiVersionsRequest, apiVersionsResponse, 5, {
       clientSoftwareName: 'x',

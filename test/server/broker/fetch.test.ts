@@ -212,7 +212,7 @@ describe('waiting', () => {
 });
 
 describe('sessions', () => {
-  test('return only partitions that have changed, and refuse a wrong epoch or id', async () => {
+  test('return only partitions that have changed, and reject a wrong epoch or id', async () => {
     const { broker, connection } = await withTopic({ topics: [{ name: 't', partitions: 3 }] });
     const full = await fetch(connection, { sessionEpoch: 0, topics: [{ topic: 't', partitions: [0, 1, 2] }] });
     expect(full.sessionId).toBeGreaterThan(0);

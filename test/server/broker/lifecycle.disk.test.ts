@@ -140,7 +140,7 @@ describe('a restart', () => {
 });
 
 describe('a broker does not start', () => {
-  const refused = async (options: Parameters<typeof start>[0], message: RegExp, errorName: string) => {
+  const rejected = async (options: Parameters<typeof start>[0], message: RegExp, errorName: string) => {
     await expect(start(options)).rejects.toThrow(message);
     await expect(start(options)).rejects.toMatchObject({ errorName });
   };
@@ -148,13 +148,13 @@ describe('a broker does not start', () => {
   test('on a directory that another broker uses', async () => {
     const dataDir = newDirectory();
     await start({ dataDir });
-    await refused({ dataDir }, /in use|is using this directory/, 'KAFKA_STORAGE_ERROR');
+    await rejected({ dataDir }, /in use|is using this directory/, 'KAFKA_STORAGE_ERROR');
   });
 
   test('on a port that is in use; its directory can be used again afterwards', async () => {
     const { port } = await start();
     const dataDir = newDirectory();
-    await refused(
+    await rejected(
       { dataDir, port },
       new RegExp(`cannot listen on localhost:${port}: the port is in use`),
       'NETWORK_EXCEPTION',
@@ -165,8 +165,8 @@ describe('a broker does not start', () => {
   test('on the directory of another node or cluster', async () => {
     const dataDir = newDirectory();
     await (await start({ dataDir, clusterId: 'mine' })).close();
-    await refused({ dataDir, config: { 'node.id': 5 } }, /belongs to node 1, but node.id is 5/, 'INVALID_CONFIG');
-    await refused(
+    await rejected({ dataDir, config: { 'node.id': 5 } }, /belongs to node 1, but node.id is 5/, 'INVALID_CONFIG');
+    await rejected(
       { dataDir, clusterId: 'yours' },
       /(\S+) belongs to cluster mine.* delete .*\1, which deletes all data/,
       'INVALID_CONFIG',
@@ -193,18 +193,18 @@ describe('a broker does not start', () => {
   ])('on a meta.properties with %s', async (_what, content, message) => {
     const dataDir = newDirectory();
     writeFileSync(join(dataDir, 'meta.properties'), content);
-    await refused({ dataDir }, message, 'INVALID_CONFIG');
+    await rejected({ dataDir }, message, 'INVALID_CONFIG');
   });
 
   test('on a path that is not writable or not a directory', async () => {
     const file = join(newDirectory(), 'file');
     writeFileSync(file, '');
-    await refused({ dataDir: file }, /is not a directory/, 'KAFKA_STORAGE_ERROR');
+    await rejected({ dataDir: file }, /is not a directory/, 'KAFKA_STORAGE_ERROR');
     if (IS_WINDOWS || process.getuid?.() === 0) return;
     const readOnly = join(newDirectory(), 'read-only');
     mkdirSync(readOnly);
     chmodSync(readOnly, 0o500);
-    await refused({ dataDir: readOnly }, /is not writable/, 'KAFKA_STORAGE_ERROR');
+    await rejected({ dataDir: readOnly }, /is not writable/, 'KAFKA_STORAGE_ERROR');
   });
 
   test.each([
@@ -217,11 +217,11 @@ describe('a broker does not start', () => {
     [{ 'advertised.listeners': 'PLAINTEXT://0.0.0.0:1' }, /cannot use the nonroutable meta-address 0.0.0.0/],
     [{ 'advertised.listeners': 'OTHER://x:1' }, /listeners has no listener OTHER/],
   ])('with %j', async (config, message) => {
-    await refused({ config }, message, 'INVALID_CONFIG');
+    await rejected({ config }, message, 'INVALID_CONFIG');
   });
 
   test('when a topic that it must create has an invalid name', async () => {
-    await refused({ topics: ['a b'] }, /topic a b cannot be created/, 'INVALID_TOPIC_EXCEPTION');
+    await rejected({ topics: ['a b'] }, /topic a b cannot be created/, 'INVALID_TOPIC_EXCEPTION');
   });
 });
 

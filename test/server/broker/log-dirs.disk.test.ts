@@ -197,7 +197,7 @@ test('a cordoned dir gets no replicas, and a broker with only such dirs gets non
   });
 });
 
-test('metadata.log.dir gets the metadata log and no partition; a start that would lose that log is refused', async () => {
+test('metadata.log.dir gets the metadata log and no partition; a start that would lose that log is rejected', async () => {
   const [metadata, data, other] = newDirs();
   const broker = await (await plan([lone({ 'log.dirs': data, 'metadata.log.dir': metadata })])).start(1);
   await createTopic(broker, 't', 2);

@@ -104,7 +104,7 @@ describe('Metadata', () => {
     ]);
   });
 
-  test('two clients can ask for the same new topic; a topic that cannot be created is refused at once', async () => {
+  test('two clients can ask for the same new topic; a topic that cannot be created is rejected at once', async () => {
     const { broker, connection } = await withTopic();
     const other = await connect(broker);
     const answers = await Promise.all(
@@ -117,7 +117,7 @@ describe('Metadata', () => {
     ]);
   });
 
-  test('an invalid name is refused, and auto.create.topics.enable=false creates no topics', async () => {
+  test('an invalid name is rejected, and auto.create.topics.enable=false creates no topics', async () => {
     const { connection } = await withTopic({ config: { 'auto.create.topics.enable': false } });
     expect((await metadata(connection, 9, [{ name: 'a b' }], true)).topics).toMatchObject([
       { errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION },
@@ -141,7 +141,7 @@ describe('Metadata', () => {
 });
 
 describe('DescribeCluster', () => {
-  test('lists the brokers, and refuses to list controllers', async () => {
+  test('lists the brokers, and rejects a request for controllers', async () => {
     const broker = await start({ clusterId: 'c1' });
     const connection = await connect(broker);
     const response = await connection.send(describeClusterRequest, describeClusterResponse, 2, { endpointType: 1 });

@@ -171,7 +171,7 @@ test('other brokers lead the partitions of a failed data dir, and producers with
   for (const partition of [0, 1]) await produceBatch(connection, 't', partition, ['a']);
 
   disk.fail('EIO');
-  await expect(produceBatch(connection, 't', failing, ['refused'])).rejects.toThrow(STORAGE_ERROR);
+  await expect(produceBatch(connection, 't', failing, ['rejected'])).rejects.toThrow(STORAGE_ERROR);
   const leader = await until('another leads', async () => {
     const { leaderId = -1, isrNodes = [] } = (await partitionsOf(connection, 't'))[failing] ?? {};
     return leaderId > 1 && !isrNodes.includes(1) ? leaderId : undefined;

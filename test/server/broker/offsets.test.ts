@@ -59,7 +59,7 @@ describe('ListOffsets', () => {
     expect(await listOffset(connection, -1, 1)).toMatchObject({ errorCode: 0, offset: 4 });
   });
 
-  test('refuses special timestamps that the version does not have, and unknown partitions', async () => {
+  test('rejects special timestamps that the version does not have, and unknown partitions', async () => {
     const { connection } = await withTopic();
     expect(await listOffset(connection, -3, 6)).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
     expect(await listOffset(connection, -7)).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
@@ -115,7 +115,7 @@ describe('DeleteRecords', () => {
     await expect(readAll(connection, 't', 0)).rejects.toThrow('fetch failed with 1');
   });
 
-  test('is refused for unknown partitions, internal and compacted topics', async () => {
+  test('is rejected for unknown partitions, internal and compacted topics', async () => {
     const topics = ['t', '__consumer_offsets', { name: 'compacted', configs: { 'cleanup.policy': 'compact' } }];
     const { connection } = await withTopic({ topics });
     expect(await remove(connection, 0, 't', 3)).toMatchObject({ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION });

@@ -51,7 +51,7 @@ test('a handler cannot check a permission that it has not declared', () => {
   );
 });
 
-test('a kind of group that is turned off is refused as such, also for a user without permissions', async () => {
+test('a kind of group that is turned off is rejected as such, also for a user without permissions', async () => {
   const config = { 'authorizer.class.name': AUTHORIZER, 'group.coordinator.rebalance.protocols': 'classic' };
   const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties: config }]);
   const { bootstrapServers } = await start(1);
@@ -109,7 +109,7 @@ test('a user without permissions changes nothing and learns nothing, with any re
     controller: new Requester(`127.0.0.1:${broker.port('CONTROLLER')}`),
   };
   const leaks = new Set<string>();
-  const neverRefused = new Set(ALL_HANDLERS.map(({ name }) => name));
+  const neverRejected = new Set(ALL_HANDLERS.map(({ name }) => name));
   for (const { apiKey, name, versions, listeners } of ALL_HANDLERS) {
     const api = apis.get(apiKey);
     for (let i = 0; api !== undefined && i < 40; i++) {
@@ -121,7 +121,7 @@ test('a user without permissions changes nothing and learns nothing, with any re
         const reader = new Reader(response);
         readResponseHeader(api.response, version, reader);
         if (/"(?:partitionE|e)rrorCode":(?:29|30|31|53)\b/.test(JSON.stringify(api.response.decode(reader, version))))
-          neverRefused.delete(name);
+          neverRejected.delete(name);
       }
     }
     expect(state(), `after ${name}`).toEqual(before);
@@ -130,11 +130,13 @@ test('a user without permissions changes nothing and learns nothing, with any re
   expect([...leaks]).toEqual([]);
   // The others are open to everybody, only leave things out, or need a login first.
   expect(
-    [...neverRefused].filter((name) => !/^(?:Sasl|ApiVersions|List(?:Groups|Transactions))|Telemetry|Token/.test(name)),
+    [...neverRejected].filter(
+      (name) => !/^(?:Sasl|ApiVersions|List(?:Groups|Transactions))|Telemetry|Token/.test(name),
+    ),
   ).toEqual([]);
 });
 
-test('a fetch session that has read everything is refused when its permission goes', async () => {
+test('a fetch session that has read everything is rejected when its permission goes', async () => {
   const properties = { 'authorizer.class.name': AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' };
   const { start } = await harness.plan([{ id: 1, roles: 'broker,controller', properties }]);
   const { bootstrapServers, internals } = await start(1);

@@ -1,4 +1,4 @@
-/** Goal: in every version, Produce accepts and refuses the same requests as Kafka, with the same errors. */
+/** Goal: in every version, Produce accepts and rejects the same requests as Kafka, with the same errors. */
 
 import { describe, expect, test } from 'vitest';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
@@ -52,7 +52,7 @@ describe('Produce', () => {
     expect(unknown.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_ID);
   });
 
-  test('with several batches for one partition appends the first and refuses the others', async () => {
+  test('with several batches for one partition appends the first and rejects the others', async () => {
     const { connection } = await withTopic();
     const partitionData = ['a', 'b', 'c'].map((value) => ({ index: 0, records: batchOf([value]) }));
     const body = { acks: 1, timeoutMs: 1000, topicData: [{ name: 't', partitionData }] };
@@ -78,7 +78,7 @@ describe('Produce', () => {
     ['an unknown topic', { name: 'none' }, 'UNKNOWN_TOPIC_OR_PARTITION'],
     ['an unknown partition', { index: 7 }, 'UNKNOWN_TOPIC_OR_PARTITION'],
     ['acks=2', { acks: 2 }, 'INVALID_REQUIRED_ACKS'],
-  ] as const)('to %s is refused', async (_what, options, error) => {
+  ] as const)('to %s is rejected', async (_what, options, error) => {
     const { connection } = await withTopic();
     const answer = await send(connection, batchOf(['a']), options);
     expect(answer).toMatchObject({ errorCode: ErrorCode[error], baseOffset: -1, logStartOffset: -1 });
@@ -90,7 +90,7 @@ describe('Produce', () => {
     ['a batch that is cut off', () => batchOf(['a']).subarray(0, 40), 'INVALID_RECORD'],
     ['an old magic', () => withByte(batchOf(['a']), recordBatch.MAGIC_AT, 1), 'INVALID_RECORD'],
     ['a wrong CRC', () => withByte(batchOf(['abc']), 70, 0xee), 'CORRUPT_MESSAGE'],
-  ] as const)('of %s is refused', async (_what, make, error) => {
+  ] as const)('of %s is rejected', async (_what, make, error) => {
     const { connection } = await withTopic();
     expect(await send(connection, make())).toMatchObject({ errorCode: ErrorCode[error], baseOffset: -1 });
     expect(await readAll(connection, 't', 0)).toEqual([]);
@@ -102,13 +102,13 @@ describe('Produce', () => {
     expect(answer.errorCode).toBe(ErrorCode.MESSAGE_TOO_LARGE);
   });
 
-  test('to an internal topic is refused', async () => {
+  test('to an internal topic is rejected', async () => {
     const { connection } = await withTopic({ topics: ['t', '__consumer_offsets'] });
     const answer = await send(connection, batchOf(['x']), { name: '__consumer_offsets' });
     expect(answer.errorCode).toBe(ErrorCode.INVALID_TOPIC_EXCEPTION);
   });
 
-  test('to a compacted topic refuses records without a key, and lists them', async () => {
+  test('to a compacted topic rejects records without a key, and lists them', async () => {
     const { connection } = await withTopic({ topics: [{ name: 't', configs: { 'cleanup.policy': 'compact' } }] });
     const answer = await send(connection, batchOf(['a', 'b']));
     expect(answer.errorCode).toBe(ErrorCode.INVALID_RECORD);
@@ -123,7 +123,7 @@ describe('Produce', () => {
     expect(Math.abs(answer.logAppendTimeMs - Date.now())).toBeLessThan(60_000);
   });
 
-  test('a transactional batch without a transactional id is refused as a whole', async () => {
+  test('a transactional batch without a transactional id is rejected as a whole', async () => {
     const { connection } = await withTopic();
     const batch = batchOf(['a'], { producerId: 5, producerEpoch: 0, baseSequence: 0, isTransactional: true });
     expect((await send(connection, batch)).errorCode).toBe(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);

@@ -1,5 +1,5 @@
 /**
- * Goal: a topic is created exactly when the disk can give it directories of its own; a refusal names the reason. The tests ask the
+ * Goal: a topic is created exactly when the disk can give it directories of its own; a rejection names the reason. The tests ask the
  * disk of the temporary directory what it can do, so they hold on every system and on the strict disk.
  */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -38,12 +38,12 @@ const ignoresCase = canWrite(join(root, 'case')) && existsSync(join(root, 'CASE'
 const hasDevices = IS_WINDOWS || !canWrite(join(root, 'aux.txt'));
 
 const CREATED = { errorCode: ErrorCode.NONE, errorMessage: null };
-const refused = (reason: string) => ({
+const rejected = (reason: string) => ({
   errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
   errorMessage: expect.stringContaining(reason),
 });
 const besides = (other: string) =>
-  ignoresCase ? refused(`is case-insensitive, so it would share its directories with the topic '${other}'`) : CREATED;
+  ignoresCase ? rejected(`is case-insensitive, so it would share its directories with the topic '${other}'`) : CREATED;
 
 async function create(connection: KafkaConnection, names: string[], validateOnly = false, numPartitions = 1) {
   const { topics } = await connection.send(createTopicsRequest, createTopicsResponse, 7, {
@@ -62,7 +62,7 @@ async function write(connection: KafkaConnection, topic: string): Promise<void> 
   await produceBatch(connection, topic, 0, [topic]);
 }
 
-test('names that differ only in letter case are two topics, or the second is refused', async () => {
+test('names that differ only in letter case are two topics, or the second is rejected', async () => {
   const dataDir = join(root, 'case-data');
   const broker = await start({ dataDir });
   const connection = await connect(broker);
@@ -77,7 +77,7 @@ test('names that differ only in letter case are two topics, or the second is ref
   for (const name of names) expect(await readAll(again, name, 0)).toEqual([name]);
 });
 
-test('a topic that is refused for another reason does not take its name', async () => {
+test('a topic that is rejected for another reason does not take its name', async () => {
   const { connection } = await withTopic();
   const { topics } = await connection.send(createTopicsRequest, createTopicsResponse, 7, {
     topics: ['new', 'NEW'].map((name, numPartitions) => ({ name, numPartitions, replicationFactor: 1 })),
@@ -95,7 +95,7 @@ test('the directories of internal topics are theirs before they exist', async ()
 test('a client whose topic cannot be created automatically is told so, until the name is free', async () => {
   const { connection } = await withTopic();
   const errorOf = (name: string) =>
-    until(`${name} is created or refused`, async () => {
+    until(`${name} is created or rejected`, async () => {
       const request = { topics: [{ name }], allowAutoTopicCreation: true };
       const { topics } = await connection.send(metadataRequest, metadataResponse, 9, request);
       return topics.find(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)?.errorCode;
@@ -107,8 +107,8 @@ test('a client whose topic cannot be created automatically is told so, until the
 
 test('a name that collides with a topic stays unknown to a client that would create it, as in Kafka', async () => {
   const connection = await connect(await start({ topics: ['a.b'] }));
-  expect(await create(connection, ['a_b'])).toEqual([refused('collides with existing topic: a.b')]);
-  // The response waits for the controller's refusal.
+  expect(await create(connection, ['a_b'])).toEqual([rejected('collides with existing topic: a.b')]);
+  // The response waits for the controller's rejection.
   const request = { topics: [{ name: 'a_b' }], allowAutoTopicCreation: true };
   const { topics } = await connection.send(metadataRequest, metadataResponse, 9, request);
   expect(topics.map(({ errorCode }) => errorCode)).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
@@ -123,12 +123,12 @@ test('a deleted topic can be followed at once by one with other letter case', as
   expect(await readAll(connection, 'T', 0)).toEqual(['T']);
 });
 
-test('the names of devices are refused where they cannot be directories, and the test of the disk leaves nothing', async () => {
+test('the names of devices are rejected where they cannot be directories, and the test of the disk leaves nothing', async () => {
   const { broker, connection } = await withTopic();
   const devices = ['con.x', 'nul.events', 'COM1.a', 'Lpt9.b.c', 'aux.', 'prn.1'];
   const reasonOf = (name: string) => `which Windows reserves for the device ${name.split('.')[0]?.toUpperCase()}`;
   expect(await create(connection, devices)).toEqual(
-    devices.map((name) => (hasDevices ? refused(reasonOf(name)) : CREATED)),
+    devices.map((name) => (hasDevices ? rejected(reasonOf(name)) : CREATED)),
   );
   const ordinary = ['con', 'NUL', 'com1', 'console.x', 'com10.a', 'x.con', 'con-x.y', 'ends.'];
   expect(await create(connection, ordinary)).toEqual(ordinary.map(() => CREATED));
@@ -146,7 +146,7 @@ test.skipIf(IS_WINDOWS)('in a deep data directory only names that leave room are
   const connection = await connect(broker);
   const names = Array.from({ length: 200 }, (_, i) => 'x'.repeat(i + 1));
   const answers = await create(connection, names, true, 10);
-  expect(answers.at(-1)).toEqual(refused('would be too long for this system'));
+  expect(answers.at(-1)).toEqual(rejected('would be too long for this system'));
   const longest = names.findLast((_, i) => answers[i]?.errorCode === ErrorCode.NONE) ?? '';
   expect(await create(connection, [longest], false, 10)).toEqual([CREATED]);
   await write(connection, longest);

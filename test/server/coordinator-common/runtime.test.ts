@@ -78,7 +78,7 @@ function increment(name: string): unknown[] {
   return answers;
 }
 
-test('requests are refused until the partition is loaded, and after it has moved away', () => {
+test('requests are rejected until the partition is loaded, and after it has moved away', () => {
   expect(increment('a')).toEqual(['NOT_COORDINATOR']);
   const loader = runtime.onElection(0);
   expect(increment('a')).toEqual(['COORDINATOR_LOAD_IN_PROGRESS']);

@@ -133,7 +133,7 @@ test('a member id that is never used expires, and the rebalance continues', () =
   expect(rejoined.now().generationId).toBe(2);
 });
 
-test('old generations and unknown members are refused', () => {
+test('old generations and unknown members are rejected', () => {
   const harness = new GroupHarness().load();
   const [a] = stableGroup(harness, 1);
   const memberId = a?.memberId ?? '';
@@ -158,8 +158,8 @@ test('the selected protocol is supported by all members and preferred by most', 
   ];
   harness.clock.advance(12_000);
   expect(pending.map((each) => each.now().protocolName)).toEqual(Array(3).fill('cooperative-sticky'));
-  const refused = harness.join(9, joinRequest({ protocols: [ROUND_ROBIN] })).now();
-  expect(refused.errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  const rejected = harness.join(9, joinRequest({ protocols: [ROUND_ROBIN] })).now();
+  expect(rejected.errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   const foreign = harness.join(9, joinRequest({ protocolType: 'connect' })).now();
   expect(foreign.errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
 });
@@ -173,7 +173,7 @@ test('a follower that rejoins unchanged gets the current generation; the leader 
   expect(stateOf(harness)).toBe('PreparingRebalance');
 });
 
-test('session timeouts outside the limits, empty group ids and unknown members are refused', () => {
+test('session timeouts outside the limits, empty group ids and unknown members are rejected', () => {
   const harness = new GroupHarness().load();
   const code = (options: Parameters<typeof joinRequest>[0]) => harness.join(9, joinRequest(options)).now().errorCode;
   expect(code({ sessionTimeoutMs: 5_999 })).toBe(ErrorCode.INVALID_SESSION_TIMEOUT);

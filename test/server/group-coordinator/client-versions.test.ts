@@ -77,7 +77,7 @@ test('up to version 2 of LeaveGroup the error of the member is the error of the 
   expect(harness.leave(2, { groupId: 'group', memberId: 'nobody' }).now().errorCode).toBe(25);
 });
 
-test('a refused JoinGroup has an empty protocol name up to version 6, and null from version 7 on', () => {
+test('a rejected JoinGroup has an empty protocol name up to version 6, and null from version 7 on', () => {
   const harness = new GroupHarness().load();
   expect(harness.join(6, joinRequest({ memberId: 'x' })).now().protocolName).toBe('');
   expect(harness.join(7, joinRequest({ memberId: 'x' })).now().protocolName).toBeNull();

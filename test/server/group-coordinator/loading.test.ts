@@ -119,8 +119,8 @@ test('a loaded group that is larger than group.max.size rebalances and becomes s
   const second = new GroupHarness({ groupMaxSize: 1 }).load(first.log);
   expect(stateOf(second)).toBe('PreparingRebalance');
   const kept = second.join(9, joinRequest({ memberId: a?.memberId ?? '' }));
-  const refused = second.join(9, joinRequest({ memberId: b?.memberId ?? '' }));
-  expect(refused.now().errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED);
+  const rejected = second.join(9, joinRequest({ memberId: b?.memberId ?? '' }));
+  expect(rejected.now().errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED);
   second.clock.advance(60_000);
   expect(kept.now().members).toHaveLength(1);
 });

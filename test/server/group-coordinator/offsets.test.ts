@@ -105,14 +105,14 @@ test('commits keep a session alive', () => {
   expect(stateOf(harness)).toBe('Empty');
 });
 
-test('a generation of an unknown group is refused, from version 9 on with GROUP_ID_NOT_FOUND', () => {
+test('a generation of an unknown group is rejected, from version 9 on with GROUP_ID_NOT_FOUND', () => {
   const harness = new GroupHarness().load();
   const options = { memberId: 'm', generation: 4 };
   expect(commit(harness, 1, options, 8)).toBe(ErrorCode.ILLEGAL_GENERATION);
   expect(commit(harness, 1, options, 9)).toBe(ErrorCode.GROUP_ID_NOT_FOUND);
 });
 
-test('unknown partitions and metadata that is too long are refused for each partition', () => {
+test('unknown partitions and metadata that is too long are rejected for each partition', () => {
   const harness = new GroupHarness({ offsetMetadataMaxBytes: 10 }).load();
   const partitions = (...indexes: number[]) =>
     indexes.map((partitionIndex) => ({ partitionIndex, committedOffset: 1, committedMetadata: null }));
@@ -200,13 +200,13 @@ test('a fetch returns only replicated offsets; with requireStable it waits for p
 
 test('errors of the log and a timeout of the replicas give the same errors as in Kafka', () => {
   const harness = new GroupHarness().load();
-  const refusals = [
+  const rejections = [
     ['NOT_ENOUGH_REPLICAS', ErrorCode.COORDINATOR_NOT_AVAILABLE],
     ['NOT_LEADER_OR_FOLLOWER', ErrorCode.NOT_COORDINATOR],
     ['KAFKA_STORAGE_ERROR', ErrorCode.NOT_COORDINATOR],
     ['MESSAGE_TOO_LARGE', ErrorCode.INVALID_COMMIT_OFFSET_SIZE],
   ] as const;
-  for (const [errorName, code] of refusals) {
+  for (const [errorName, code] of rejections) {
     harness.appendError = new KafkaError(errorName);
     expect(commit(harness, 1)).toBe(code);
   }
@@ -245,7 +245,7 @@ test('more offsets than fit in one batch of the log are committed and deleted', 
   expect(offsets()).toEqual([]);
 });
 
-test('a commit fails when the log refuses a part of it', () => {
+test('a commit fails when the log rejects a part of it', () => {
   const harness = new GroupHarness({ messageMaxBytes: 10_000 }).load();
   const committing = commitWide(harness);
   harness.commit(undefined, 1);

@@ -23,7 +23,7 @@ async function commit(connection: KafkaConnection, committedOffset: number): Pro
 }
 
 test('commits that a client sends without waiting for responses are all confirmed by the followers', async () => {
-  // A commit that the followers do not confirm is refused after one second.
+  // A commit that the followers do not confirm is rejected after one second.
   const properties = {
     'offsets.topic.num.partitions': '1',
     'offsets.topic.replication.factor': '3',

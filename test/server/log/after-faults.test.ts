@@ -53,7 +53,7 @@ test('a read across damage may begin in a gap that compaction left before it', (
   expect(restart().readSkippingCorruption(1, 1000)).toMatchObject({ baseOffset: 3, nextOffset: 4 });
 });
 
-test('a new log start is reported although the disk refuses its epochs', () => {
+test('a new log start is reported although the disk rejects its epochs', () => {
   const { disk, log } = logWith([0, 1]);
   const moved = vi.fn();
   log.onLogStartAdvanced = moved;

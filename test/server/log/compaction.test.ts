@@ -335,7 +335,7 @@ describe('the cleaner', () => {
     expect(openKilled(kills.at(-1) ?? '')?.logEndOffset).toBe(6);
   });
 
-  /** Compacts a log on a disk that does `step` renames and refuses the next; undefined when there was no next one. */
+  /** Compacts a log on a disk that does `step` renames and rejects the next; undefined when there was no next one. */
   function compactOnBadDisk(code: string, step: number) {
     const directory = formattedDirectory();
     let renamesLeft = Number.POSITIVE_INFINITY;

@@ -50,7 +50,7 @@ test('a segment goes with its last record, and bytes that were read stay valid',
   expect(contentsOf(log)).toEqual(['4:e']);
 });
 
-test.each(['request', 'time', 'size'])('a disk that refuses every byte and every rename is freed by %s', (way) => {
+test.each(['request', 'time', 'size'])('a disk that rejects every byte and every rename is freed by %s', (way) => {
   const { log, disk, clock, start, segmentFiles } = filledLog(
     way === 'size' ? { retentionBytes: 0 } : { retentionMs: 1 },
   );

@@ -19,7 +19,7 @@ import { contentsOf } from './harness.ts';
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
 const OTHER_ID = 'nKK84nrPS5uyX13XK4QTZg';
 
-const refusal = (code: string): Error => Object.assign(new Error(code), { code });
+const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 
 /** The data dirs `/a` and `/b` on a disk whose syncs end only when the clock moves. */
 function machine() {
@@ -79,7 +79,7 @@ test('a disk with short names gets only partitions whose directories can also be
   const { disk, start } = machine();
   const fileSizeBytes = disk.fileSizeBytes.bind(disk);
   disk.fileSizeBytes = (path) => {
-    if (/^\/b\/[^/]{144}/.test(path)) throw refusal('ENAMETOOLONG');
+    if (/^\/b\/[^/]{144}/.test(path)) throw systemError('ENAMETOOLONG');
     return fileSizeBytes(path);
   };
   const manager = start();
@@ -158,7 +158,7 @@ test.each([
   logWithRecord(manager);
   const { rename } = disk;
   disk.rename = (from, to) => {
-    if (from === '/a/t-0') throw refusal('EPERM');
+    if (from === '/a/t-0') throw systemError('EPERM');
     rename(from, to);
   };
   expect(manager.delete('t', 0)).toBe(true);
@@ -218,11 +218,11 @@ describe('in a data dir with many logs', () => {
 
   test.each(['/a/t-1', '/a/t-1/00000000000000000000.log', '/a/t-1/partition.metadata'])(
     'a first record that finds no room for %s can come again, and outlasts a kill',
-    (refused) => {
+    (rejected) => {
       const { manager, log, disk, start } = crowded();
       const [open, makeDirectory] = [disk.open.bind(disk), disk.makeDirectory.bind(disk)];
       const check = (path: string): string => {
-        if (path === refused) throw refusal('ENOSPC');
+        if (path === rejected) throw systemError('ENOSPC');
         return path;
       };
       disk.open = (path, mode) => open(check(path), mode);

@@ -1,4 +1,4 @@
-/** Goal: aborted records stay aborted, wherever a kill or a refused rename interrupts the swap of a compacted segment. */
+/** Goal: aborted records stay aborted, wherever a kill or a rejected rename interrupts the swap of a compacted segment. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';

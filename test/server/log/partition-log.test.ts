@@ -67,7 +67,7 @@ describe('appending as a leader', () => {
     expect(readFileSync(join(directory, 'leader-epoch-checkpoint'), 'utf8')).toBe('0\n1\n0 0\n');
   });
 
-  test('a batch that does not fit into a segment is refused with RECORD_LIST_TOO_LARGE', () => {
+  test('a batch that does not fit into a segment is rejected with RECORD_LIST_TOO_LARGE', () => {
     const log = setUp().open({ segmentBytes: 200 });
     expect(() => log.appendAsLeader(keyedBatchOf(values(10, 100)), 0)).toThrowError(
       expect.objectContaining({ errorName: 'RECORD_LIST_TOO_LARGE' }),
@@ -257,7 +257,7 @@ describe('appending as a follower', () => {
     expect(follower.endOffsetForEpoch(3)).toBeUndefined();
   });
 
-  test('refuses damaged bytes and batches with an unexpected offset', () => {
+  test('rejects damaged bytes and batches with an unexpected offset', () => {
     const leader = setUp().open();
     leader.appendAsLeader(keyedBatchOf(['a']), 1);
     const bytes = Buffer.from(leader.read(0, 10_000, 1, true).chunks[0] ?? Buffer.alloc(0));

@@ -38,7 +38,7 @@ function end(
   return log.appendAsLeader(marker, 0, { origin: 'coordinator', transactionVersion: options.version ?? 0 });
 }
 
-const refused = (errorName: string) => expect.objectContaining({ errorName });
+const rejected = (errorName: string) => expect.objectContaining({ errorName });
 
 describe('idempotent producers', () => {
   test('a repeated batch among the last five is a duplicate, and gets its first offset again', () => {
@@ -51,14 +51,14 @@ describe('idempotent producers', () => {
         lastOffset: i * 2 + 1,
       });
     }
-    expect(() => produce(log, 2, { count: 2 })).toThrowError(refused('OUT_OF_ORDER_SEQUENCE_NUMBER'));
+    expect(() => produce(log, 2, { count: 2 })).toThrowError(rejected('OUT_OF_ORDER_SEQUENCE_NUMBER'));
     expect(log.logEndOffset).toBe(14);
   });
 
-  test('a gap in the sequence is refused, but an unknown producer may start with any number', () => {
+  test('a gap in the sequence is rejected, but an unknown producer may start with any number', () => {
     const log = setUp().open();
     produce(log, 17);
-    expect(() => produce(log, 19)).toThrowError(refused('OUT_OF_ORDER_SEQUENCE_NUMBER'));
+    expect(() => produce(log, 19)).toThrowError(rejected('OUT_OF_ORDER_SEQUENCE_NUMBER'));
     expect(produce(log, 18).isDuplicate).toBe(false);
   });
 
@@ -74,8 +74,8 @@ describe('idempotent producers', () => {
   test('an old epoch is fenced, and a new epoch must start with sequence 0', () => {
     const log = setUp().open();
     produce(log, 0, { epoch: 3 });
-    expect(() => produce(log, 1, { epoch: 2 })).toThrowError(refused('INVALID_PRODUCER_EPOCH'));
-    expect(() => produce(log, 1, { epoch: 4 })).toThrowError(refused('OUT_OF_ORDER_SEQUENCE_NUMBER'));
+    expect(() => produce(log, 1, { epoch: 2 })).toThrowError(rejected('INVALID_PRODUCER_EPOCH'));
+    expect(() => produce(log, 1, { epoch: 4 })).toThrowError(rejected('OUT_OF_ORDER_SEQUENCE_NUMBER'));
     expect(produce(log, 0, { epoch: 4 }).baseOffset).toBe(1);
   });
 
@@ -100,7 +100,7 @@ describe('idempotent producers', () => {
     expect(log.activeProducers()).toEqual([]);
   });
 
-  test('a refused batch changes nothing', () => {
+  test('a rejected batch changes nothing', () => {
     const log = setUp().open();
     produce(log, 0);
     const before = log.activeProducers();
@@ -174,20 +174,20 @@ describe('transactions', () => {
     expect(log.activeProducers().map((producer) => producer.producerId)).toEqual([1]);
   });
 
-  test('a marker with an old coordinator epoch or an old producer epoch is refused', () => {
+  test('a marker with an old coordinator epoch or an old producer epoch is rejected', () => {
     const log = setUp().open({}, unverified);
     produce(log, 0, { txn: true, epoch: 2 });
-    expect(() => end(log, true, { epoch: 1 })).toThrowError(refused('INVALID_PRODUCER_EPOCH'));
+    expect(() => end(log, true, { epoch: 1 })).toThrowError(rejected('INVALID_PRODUCER_EPOCH'));
     end(log, true, { epoch: 2, coordinatorEpoch: 5 });
     expect(() => end(log, true, { epoch: 2, coordinatorEpoch: 4 })).toThrowError(
-      refused('TRANSACTION_COORDINATOR_FENCED'),
+      rejected('TRANSACTION_COORDINATOR_FENCED'),
     );
   });
 
   test('with transaction.version 2 a marker needs a higher epoch, unless it is sent again', () => {
     const log = setUp().open({}, unverified);
     produce(log, 0, { txn: true, epoch: 2 });
-    expect(() => end(log, true, { epoch: 2, version: 2 })).toThrowError(refused('INVALID_PRODUCER_EPOCH'));
+    expect(() => end(log, true, { epoch: 2, version: 2 })).toThrowError(rejected('INVALID_PRODUCER_EPOCH'));
     end(log, true, { epoch: 3, version: 2 });
     expect(end(log, true, { epoch: 3, version: 2 }).isDuplicate).toBe(false);
     expect(produce(log, 0, { txn: true, epoch: 3 }).isDuplicate).toBe(false);
@@ -196,19 +196,19 @@ describe('transactions', () => {
   test('a non-transactional batch within a transaction gives INVALID_TXN_STATE', () => {
     const log = setUp().open({}, unverified);
     produce(log, 0, { txn: true });
-    expect(() => produce(log, 1)).toThrowError(refused('INVALID_TXN_STATE'));
+    expect(() => produce(log, 1)).toThrowError(rejected('INVALID_TXN_STATE'));
   });
 
   test('the first batch of a transaction needs a verification guard (KIP-890)', () => {
     const log = setUp().open();
-    expect(() => produce(log, 0, { txn: true })).toThrowError(refused('INVALID_TXN_STATE'));
+    expect(() => produce(log, 0, { txn: true })).toThrowError(rejected('INVALID_TXN_STATE'));
     const verificationGuard = log.startTransactionVerification(1, 0, 0, true);
     expect(verificationGuard).toBeDefined();
     const options = { producerId: 1, producerEpoch: 0, isTransactional: true };
     const other = { producerId: 1 };
     expect(() =>
       log.appendAsLeader(keyedBatchOf(['a'], { ...options, baseSequence: 0 }), 0, { verificationGuard: other }),
-    ).toThrowError(refused('INVALID_TXN_STATE'));
+    ).toThrowError(rejected('INVALID_TXN_STATE'));
     log.appendAsLeader(keyedBatchOf(['a'], { ...options, baseSequence: 0 }), 0, { verificationGuard });
     expect(log.startTransactionVerification(1, 1, 0, true)).toBeUndefined();
     expect(log.appendAsLeader(keyedBatchOf(['b'], { ...options, baseSequence: 1 }), 0).baseOffset).toBe(1);
@@ -219,7 +219,7 @@ describe('transactions', () => {
     const verificationGuard = log.startTransactionVerification(1, 4, 0, true);
     const batch = keyedBatchOf(['a'], { producerId: 1, producerEpoch: 0, baseSequence: 4, isTransactional: true });
     expect(() => log.appendAsLeader(batch, 0, { verificationGuard })).toThrowError(
-      refused('OUT_OF_ORDER_SEQUENCE_NUMBER'),
+      rejected('OUT_OF_ORDER_SEQUENCE_NUMBER'),
     );
   });
 });

@@ -532,7 +532,7 @@ describe('a full disk', () => {
   });
 
   // Found by the simulation of whole clusters: the batches of a producer with several requests in flight were out of order.
-  test('when the first batch of a new producer fails, its second batch is refused until the first is written', () => {
+  test('when the first batch of a new producer fails, its second batch is rejected until the first is written', () => {
     const { fileSystem, room } = smallDisk();
     const log = setUp({ fileSystem }).open();
     const producer = { producerId: 1, producerEpoch: 0 };
@@ -547,7 +547,7 @@ describe('a full disk', () => {
     expect(contentsOf(log)).toEqual(['0:a', '1:b']);
   });
 
-  test('an append is refused before its records are written when the index cannot grow', () => {
+  test('an append is rejected before its records are written when the index cannot grow', () => {
     const { fileSystem, room } = smallDisk();
     const log = setUp({ fileSystem }).open({ indexIntervalBytes: 1 });
     const bytes = (i: number): Buffer => keyedBatchOf(values(1, 10), {}, T0 + i);

@@ -69,7 +69,7 @@ function writeHistory(log: PartitionLog, seed: number) {
   return { batches, stableOffsets, committed: committed.sort((a, b) => Number(a) - Number(b)) };
 }
 
-/** Reads batch by batch, up to the last stable offset or the first refusal. */
+/** Reads batch by batch, up to the last stable offset or the first error. */
 function readCommitted(log: PartitionLog): { values: string[]; offset: number } {
   const values: string[] = [];
   let offset = log.logStartOffset;

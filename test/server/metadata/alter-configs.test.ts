@@ -273,7 +273,7 @@ test('an invalid config keeps its whole resource unchanged, but other resources 
   expect(harness.image.configs(TOPIC, 'other').get('segment.ms')).toBe('6');
 });
 
-test('a resource that a request names twice is refused twice', () => {
+test('a resource that a request names twice is rejected twice', () => {
   const harness = harnessWithTopic();
   const resources = [resource(TOPIC, 'ok', ['segment.ms', SET, '5']), resource(TOPIC, 'ok', ['segment.ms', SET, '6'])];
   const results = harness.response(

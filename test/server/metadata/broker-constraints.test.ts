@@ -196,7 +196,7 @@ test.each<[Record<string, string>, string]>([
     { 'group.share.min.heartbeat.interval.ms': '100000' },
     'group.share.max.heartbeat.interval.ms must be greater than or equal to group.share.min.heartbeat.interval.ms',
   ],
-])('%j is refused', (properties, text) => {
+])('%j is rejected', (properties, text) => {
   expect(() => check(properties)).toThrow(expect.objectContaining({ errorName: 'INVALID_CONFIG', message: text }));
 });
 

@@ -28,7 +28,7 @@ test('a broker is unfenced once it has read its own registration', () => {
   ]);
 });
 
-test('another process with the same id is refused until the session of the first one ends', () => {
+test('another process with the same id is rejected until the session of the first one ends', () => {
   const harness = ControllerHarness.active();
   harness.startBrokers(1);
   const second = registration(1, { incarnation: 2 });
@@ -70,7 +70,7 @@ test.each([
       'The broker wants a version between 0 and 0, inclusive.',
   ],
   [{ isMigratingZkBroker: true }, 'BROKER_ID_NOT_REGISTERED', 'Controller does not support registering ZK brokers.'],
-])('a registration with %j is refused', (change, errorName, message) => {
+])('a registration with %j is rejected', (change, errorName, message) => {
   const harness = ControllerHarness.active();
   harness.register(9);
   expect(harness.error('registerBroker', { ...registration(1), ...change })).toEqual([errorName, message]);
@@ -140,7 +140,7 @@ test('the broker of a restarted controller can register before its old session e
   expect(harness.response('registerBroker', ours).brokerEpoch).toBeGreaterThan(0);
 });
 
-test('a heartbeat of an unknown or an older incarnation is refused', () => {
+test('a heartbeat of an unknown or an older incarnation is rejected', () => {
   const harness = ControllerHarness.active();
   const request = { brokerId: 1, brokerEpoch: 3, currentMetadataOffset: 0, wantFence: false, wantShutDown: false };
   const heartbeat = { ...request, offlineLogDirs: [], cordonedLogDirs: null };

@@ -103,7 +103,7 @@ test('a controller that loses the leadership answers NOT_CONTROLLER and drops un
   expect(harness.image.brokers.size).toBe(1);
 });
 
-test('records that the log refuses are not applied', () => {
+test('records that the log rejects are not applied', () => {
   const harness = ControllerHarness.active();
   harness.startBrokers(1);
   harness.isDeposed = true;

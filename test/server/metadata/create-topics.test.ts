@@ -1,4 +1,4 @@
-/** Goal: CreateTopics, DeleteTopics and CreatePartitions refuse what Kafka refuses, with its texts (recorded from 4.4.0). */
+/** Goal: CreateTopics, DeleteTopics and CreatePartitions reject what Kafka rejects, with its texts (recorded from 4.4.0). */
 import { expect, test } from 'vitest';
 import { ZERO_UUID } from '../../../src/common/base/uuid.ts';
 import { ControllerHarness, TIMEOUT_MS, topic, uuid, type WantedTopic } from './harness.ts';
@@ -14,7 +14,7 @@ const manual = (assignments: number[][], more: Partial<WantedTopic> = {}): Wante
   ...more,
 });
 
-const REFUSED: readonly (readonly [WantedTopic, number, string])[] = [
+const REJECTED: readonly (readonly [WantedTopic, number, string])[] = [
   [topic(''), 17, 'Topic name is invalid: the empty string is not allowed'],
   [topic('.'), 17, "Topic name is invalid: '.' is not allowed"],
   [topic('..'), 17, "Topic name is invalid: '..' is not allowed"],
@@ -86,7 +86,7 @@ const REFUSED: readonly (readonly [WantedTopic, number, string])[] = [
   ],
 ];
 
-test.each(REFUSED)('topic $name is refused as Kafka refuses it', (wanted, errorCode, errorMessage) => {
+test.each(REJECTED)('topic $name is rejected as Kafka rejects it', (wanted, errorCode, errorMessage) => {
   const harness = oneBroker();
   harness.createTopics(topic('taken'), topic('my.topic'));
   const before = harness.log.length;
@@ -95,7 +95,7 @@ test.each(REFUSED)('topic $name is refused as Kafka refuses it', (wanted, errorC
   expect(harness.log.length).toBe(before);
 });
 
-test('a topic that a request names twice is refused once, and the others are created', () => {
+test('a topic that a request names twice is rejected once, and the others are created', () => {
   const harness = oneBroker();
   const results = harness.createTopics(topic('dup'), topic('good'), topic('dup'));
   expect(results).toMatchObject([
@@ -111,7 +111,7 @@ test('topics whose names collide within one request are both created, as in Kafk
   expect(harness.createTopics(topic('c.d'), topic('c_d')).map(({ errorCode = 0 }) => errorCode)).toEqual([0, 0]);
 });
 
-test('more than 10,000 partitions in one request are refused as a whole', () => {
+test('more than 10,000 partitions in one request are rejected as a whole', () => {
   const harness = oneBroker();
   const request = {
     topics: [topic('a', { numPartitions: 9000 }), topic('b', { numPartitions: 9000 })],
@@ -171,14 +171,14 @@ test('a topic is written as one atomic batch: topic, configs, cleared ELR, parti
   });
 });
 
-test('fenced replicas are not in the first ISR; a topic with only fenced replicas is refused', () => {
+test('fenced replicas are not in the first ISR; a topic with only fenced replicas is rejected', () => {
   const harness = ControllerHarness.active();
   harness.startBrokers(1);
   harness.register(2);
   harness.createTopic('t', [[2, 1]]);
   expect(harness.partition('t', 0)).toMatchObject({ replicas: [2, 1], isr: [1], leader: 1 });
-  const [refused] = harness.createTopics(manual([[2]]));
-  expect(refused).toMatchObject({
+  const [rejected] = harness.createTopics(manual([[2]]));
+  expect(rejected).toMatchObject({
     errorCode: 39,
     errorMessage:
       'All brokers specified in the manual partition assignment for partition 0 are fenced or in controlled shutdown.',
@@ -219,7 +219,7 @@ test('topics are deleted by name and by id, and only once', () => {
   expect(harness.image.configs(2, 'a').size).toBe(0);
 });
 
-test('a deletion that names a topic twice or not at all is refused', () => {
+test('a deletion that names a topic twice or not at all is rejected', () => {
   const harness = oneBroker();
   harness.createTopics(topic('a'));
   const id = harness.topicId('a');
@@ -258,7 +258,7 @@ test.each([
   ],
   [{ count: 4, replicas: [[]] }, 39, 'The manual partition assignment includes an empty replica list.'],
 ])(
-  'partitions %j are refused as Kafka refuses them',
+  'partitions %j are rejected as Kafka rejects them',
   ({ count, replicas }: { count: number; replicas?: number[][] }, errorCode, errorMessage) => {
     const harness = oneBroker();
     harness.createTopics(topic('t', { numPartitions: 3 }));

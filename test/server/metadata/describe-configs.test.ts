@@ -208,7 +208,7 @@ test('dynamic configs of one broker override those of all brokers, and these ove
   expect(broker.number('num.io.threads')).toBe(3);
 });
 
-test('an invalid property is refused with its name and value', () => {
+test('an invalid property is rejected with its name and value', () => {
   expect(() => new BrokerConfig(new Map([['num.partitions', 'x']]))).toThrow(
     'Invalid value x for configuration num.partitions: Not a number of type INT',
   );

@@ -79,7 +79,7 @@ test.each<[string, number, number, string]>([
     SAFE,
     "Invalid update version 0 for feature kraft.version. Can't downgrade the version of this feature.",
   ],
-])('%s to %d (upgrade type %d) is refused', (feature, level, upgradeType, message) => {
+])('%s to %d (upgrade type %d) is rejected', (feature, level, upgradeType, message) => {
   const harness = ControllerHarness.active();
   const before = harness.log.length;
   expect(update(harness, [[feature, level, upgradeType]])).toEqual({
@@ -199,7 +199,7 @@ test.each<[Entity, [string, number][], string]>([
     ],
     'Ignoring duplicate entity ClientQuotaEntity(entries={user=a})',
   ],
-])('quota %j %j is refused', (entity, ops, message) => {
+])('quota %j %j is rejected', (entity, ops, message) => {
   expect(quota(ControllerHarness.active(), entity, ops)).toBe(message);
 });
 

@@ -53,7 +53,7 @@ export class ControllerHarness {
   kraftVersion = 1;
   /** True when all voters support a higher kraft.version. */
   canRaiseKRaftVersion = true;
-  /** True when the log refuses new records because this node has lost the leadership. */
+  /** True when the log rejects new records because this node has lost the leadership. */
   isDeposed = false;
 
   constructor(properties: Record<string, string> = {}) {

@@ -85,7 +85,7 @@ test.each<[string, (harness: ControllerHarness) => Alteration]>([
   ['INELIGIBLE_REPLICA', (harness) => ({ isr: [...members(harness, 1), { brokerId: 2, brokerEpoch: 4 }] })],
   ['UNKNOWN_TOPIC_OR_PARTITION', () => ({ partitionIndex: 5 })],
   ['UNKNOWN_TOPIC_ID', () => ({ topicId: uuid(99) })],
-])('an invalid AlterPartition is refused with %s', (errorName, alteration) => {
+])('an invalid AlterPartition is rejected with %s', (errorName, alteration) => {
   const harness = cluster(1, 2, 3, 4);
   harness.createTopic('t', [[1, 2, 3]]);
   const before = harness.log.length;
@@ -104,7 +104,7 @@ test('a fenced broker and one in controlled shutdown cannot join an ISR', () => 
   expect(alter(harness, { isr: members(harness, 1, 3) })?.errorCode).toBe(ErrorCode.INELIGIBLE_REPLICA);
 });
 
-test('an AlterPartition with a stale broker epoch is refused as a whole', () => {
+test('an AlterPartition with a stale broker epoch is rejected as a whole', () => {
   const harness = cluster(1);
   harness.createTopic('t', [[1]]);
   const request = { brokerId: 1, brokerEpoch: 1, topics: [] };
@@ -227,13 +227,13 @@ test.each([
   [[], 39, 'The manual partition assignment includes an empty replica list.'],
   [[9], 39, 'The manual partition assignment includes broker 9, but no such broker is registered.'],
   [[1, 1], 39, 'The manual partition assignment includes the broker 1 more than once.'],
-])('a reassignment to %j is refused', (replicas, errorCode, errorMessage) => {
+])('a reassignment to %j is rejected', (replicas, errorCode, errorMessage) => {
   const harness = cluster(1, 2);
   harness.createTopic('t', [[1, 2]]);
   expect(reassign(harness, replicas)).toEqual({ partitionIndex: 0, errorCode, errorMessage });
 });
 
-test('a change of the replication factor is refused when the request does not allow it', () => {
+test('a change of the replication factor is rejected when the request does not allow it', () => {
   const harness = cluster(1, 2, 3);
   harness.createTopic('t', [[1, 2]]);
   expect(reassign(harness, [1, 2, 3], false)).toEqual({
@@ -243,7 +243,7 @@ test('a change of the replication factor is refused when the request does not al
   });
 });
 
-test('reassignments of unknown topics and partitions are refused', () => {
+test('reassignments of unknown topics and partitions are rejected', () => {
   const harness = cluster(1);
   harness.createTopic('t', [[1]]);
   const request = {

@@ -36,7 +36,7 @@ class History {
     const previousBrokerEpoch = wasClean ? (this.harness.image.brokers.get(id)?.epoch ?? -1) : -1;
     const incarnation = this.#incarnation++;
     const result = this.harness.result('registerBroker', registration(id, { incarnation, previousBrokerEpoch }));
-    // The registration is refused while the session of the old process lasts.
+    // The registration is rejected while the session of the old process lasts.
     if (result instanceof KafkaError) return;
     this.#running.add(id);
     this.harness.heartbeat(id);

@@ -1,4 +1,4 @@
-/** Goal: topic configs accept the same values as in Apache Kafka 4.4.0, and refuse others with the same texts (recorded). */
+/** Goal: topic configs accept the same values as in Apache Kafka 4.4.0, and reject others with the same texts (recorded). */
 
 import { expect, test } from 'vitest';
 import { lenienciesOf } from '../../../src/common/configs/leniencies.ts';
@@ -147,7 +147,7 @@ const RECORDED: readonly (readonly [name: string, value: string, text: string | 
   ['remote.copy.lag.bytes', '5', null],
 ];
 
-test.each(RECORDED)('%s=%j is accepted or refused as in Kafka', (name, value, text) => {
+test.each(RECORDED)('%s=%j is accepted or rejected as in Kafka', (name, value, text) => {
   expect(problem({ [name]: value })).toBe(text);
 });
 

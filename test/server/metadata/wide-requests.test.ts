@@ -1,6 +1,6 @@
 /**
  * Goal: no request can make the controller write more records than fit in a batch. Each request here needs one record too
- * many and is as small as possible. Kafka refuses them, too.
+ * many and is as small as possible. Kafka rejects them, too.
  */
 import { expect, test } from 'vitest';
 import { MAX_RECORDS_PER_BATCH } from '../../../src/server/metadata/controller/controller-state.ts';
@@ -40,8 +40,8 @@ const acl = (resourceName: string) => ({
 });
 const FORWARDED = { isForwarded: true };
 
-type Refusal = readonly [errorName: string, message: string];
-const REQUESTS: Readonly<Record<string, (harness: ControllerHarness) => Refusal>> = {
+type Rejection = readonly [errorName: string, message: string];
+const REQUESTS: Readonly<Record<string, (harness: ControllerHarness) => Rejection>> = {
   'configs of many groups': (harness) =>
     harness.error('incrementalAlterConfigs', { resources: times(TOO_MANY, group), ...VALIDATION }, FORWARDED),
   'configs of many groups in a legacy request (before KIP-339)': (harness) =>
@@ -87,7 +87,7 @@ const REQUESTS: Readonly<Record<string, (harness: ControllerHarness) => Refusal>
   },
 };
 
-test.each(Object.entries(REQUESTS))('%s: refused as a whole', (_, ask) => {
+test.each(Object.entries(REQUESTS))('%s: rejected as a whole', (_, ask) => {
   const harness = ControllerHarness.active();
   harness.startBrokers(1, 2);
   expect(ask(harness)).toEqual(['POLICY_VIOLATION', 'Unable to perform excessively large batch operation.']);

@@ -71,7 +71,7 @@ function state(name: StateName, epoch: number, known: Known = {}): EpochState {
 
 const NAMES: readonly StateName[] = ['Unattached', 'Prospective', 'Candidate', 'Follower', 'Leader', 'Resigned'];
 
-// Goal: the allowed state transitions are those of Kafka, and all others are refused.
+// Goal: the allowed state transitions are those of Kafka, and all others are rejected.
 describe('the table of state transitions', () => {
   test('allows exactly the transitions of KIP-595 and KIP-996', () => {
     const allowed = NAMES.map((from) => `${from}: ${Object.keys(TRANSITIONS[from]).join(' ')}`);
@@ -150,13 +150,13 @@ describe('a vote', () => {
     expect(grants(state('Unattached', 5, { votedKey: { id: 2, directoryId: undefined } }), true, false)).toBe(true);
   });
 
-  test('is refused by candidates, followers and leaders', () => {
+  test('is rejected by candidates, followers and leaders', () => {
     for (const name of ['Candidate', 'Follower', 'Leader', 'Resigned'] as const) {
       expect(grants(state(name, 5), true, false), name).toBe(false);
     }
   });
 
-  test('is refused in a pre-vote by a leader, and by a follower that has fetched from its leader', () => {
+  test('is rejected in a pre-vote by a leader, and by a follower that has fetched from its leader', () => {
     expect(grants(state('Follower', 5), true, true)).toBe(true);
     expect(grants(state('Follower', 5, { hasFetched: true }), true, true)).toBe(false);
     expect(grants(state('Leader', 5), true, true)).toBe(false);

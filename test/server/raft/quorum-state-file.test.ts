@@ -61,7 +61,7 @@ describe('quorum-state', () => {
     ['{"leaderId":1,"leaderEpoch":4,"votedId":-1,"data_version":2}', /data_version 2/],
     ['{"leaderId":1,"leaderEpoch":"4","votedId":-1,"data_version":0}', /leaderEpoch/],
     ['{"leaderId":1,"leaderEpoch":4,"votedId":2,"votedDirectoryId":"x","data_version":1}', /votedDirectoryId/],
-  ])('is refused with the content %j', (text, message) => {
+  ])('is rejected with the content %j', (text, message) => {
     expect(() => fileWith(text).file.read(true)).toThrow(message);
   });
 

@@ -375,7 +375,7 @@ describe('a fetch of the metadata topic', () => {
     });
   });
 
-  test('is refused when a field is invalid', () => {
+  test('is rejected when a field is invalid', () => {
     const { leader, quorum } = startedQuorum();
     const observer = quorum.addNode(9, false);
     const wrongCluster = { ...fetchOf(observer), clusterId: 'other' };
@@ -438,7 +438,7 @@ describe('a vote request', () => {
     expect(vote(node).topics[0]?.partitions[0]?.voteGranted).toBe(true);
   });
 
-  test('is refused by a candidate, which voted for itself, even after a crash', () => {
+  test('is rejected by a candidate, which voted for itself, even after a crash', () => {
     const quorum = new Quorum({ seed: 3, voters: 3 });
     quorum.startAll();
     const candidate = () => quorum.liveNodes.find((node) => node.raft?.status.state === 'Candidate');
@@ -452,13 +452,13 @@ describe('a vote request', () => {
     expect(vote(node, fields).topics[0]?.partitions[0]).toMatchObject({ errorCode: 0, voteGranted: false });
   });
 
-  test('is refused when the log of the candidate lacks records', () => {
+  test('is rejected when the log of the candidate lacks records', () => {
     const { followers } = startedQuorum();
     const node = first(followers);
     expect(vote(node, { lastOffset: 2 }).topics[0]?.partitions[0]).toMatchObject({ errorCode: 0, voteGranted: false });
   });
 
-  test('is refused when it is invalid, and then changes nothing', () => {
+  test('is rejected when it is invalid, and then changes nothing', () => {
     const { followers } = startedQuorum();
     const node = first(followers);
     expect(vote(node, {}, { clusterId: 'other' }).errorCode).toBe(ErrorCode.INCONSISTENT_CLUSTER_ID);
@@ -474,7 +474,7 @@ describe('a vote request', () => {
     expect(errorOf(vote(node, { voterDirectoryId: CLUSTER_ID }))).toBe(ErrorCode.INVALID_VOTER_KEY);
   });
 
-  test('is refused when the candidate has the id of the receiver', () => {
+  test('is rejected when the candidate has the id of the receiver', () => {
     const { followers } = startedQuorum();
     const node = first(followers);
     expect(vote(node, { replicaId: node.id }).topics[0]?.partitions[0]?.voteGranted).toBe(false);

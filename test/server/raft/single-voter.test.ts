@@ -156,7 +156,7 @@ describe('snapshots of a single voter', () => {
     expect(again.status.voters.map((voter) => voter.id)).toEqual([1]);
   });
 
-  test('are refused for an offset that is not committed, not the end of a batch, or of another epoch', () => {
+  test('are rejected for an offset that is not committed, not the end of a batch, or of another epoch', () => {
     const { raft, quorum } = withSnapshot();
     raft.append(1, [Buffer.from('d'), Buffer.from('e')]);
     expect(() => raft.createSnapshot({ offset: 8, epoch: 1 }, 0, [])).toThrow(/not committed/);

@@ -136,7 +136,7 @@ describe('a snapshot file', () => {
     expect(compareOffsetAndEpoch({ offset: 9, epoch: 1 }, { offset: 3, epoch: 2 })).toBeLessThan(0);
   });
 
-  test('is refused when bytes are missing or changed', () => {
+  test('is rejected when bytes are missing or changed', () => {
     for (let length = 0; length < KAFKA_CHECKPOINT.length; length++) {
       expect(() => parseSnapshot(BOOTSTRAP, KAFKA_CHECKPOINT.subarray(0, length)), `${length} bytes`).toThrow(
         /damaged/,

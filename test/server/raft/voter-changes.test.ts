@@ -93,7 +93,7 @@ describe('adding a voter', () => {
     expect(leader.raft?.highWatermark).toBe(3);
   });
 
-  test('is refused while another change is under way', () => {
+  test('is rejected while another change is under way', () => {
     const { quorum, leader, observer } = withObserver();
     add(quorum, leader, observer);
     expect(add(quorum, leader, observer)).toEqual({
@@ -102,7 +102,7 @@ describe('adding a voter', () => {
     });
   });
 
-  test('is refused for a voter, invalid ids, another cluster or a missing listener, and by a follower', () => {
+  test('is rejected for a voter, invalid ids, another cluster or a missing listener, and by a follower', () => {
     const { quorum, leader, observer } = withObserver();
     expect(add(quorum, leader, quorum.node(2)).error).toBe('DUPLICATE_VOTER');
     expect(add(quorum, leader, observer, { clusterId: 'other' })).toEqual({
@@ -117,7 +117,7 @@ describe('adding a voter', () => {
     if (follower !== undefined) expect(add(quorum, follower, observer).error).toBe('NOT_LEADER_OR_FOLLOWER');
   });
 
-  test('is refused when the node has not caught up', () => {
+  test('is rejected when the node has not caught up', () => {
     const { quorum, leader } = startedQuorum();
     const stranger = quorum.addNode(4, true);
     quorum.start(4);
@@ -129,7 +129,7 @@ describe('adding a voter', () => {
     expect(voterIds(leader)).toEqual([1, 2, 3]);
   });
 
-  test('is refused when the node cannot be reached', () => {
+  test('is rejected when the node cannot be reached', () => {
     const { quorum, leader, observer } = withObserver();
     quorum.kill(4);
     const answer = add(quorum, leader, observer);
@@ -138,7 +138,7 @@ describe('adding a voter', () => {
     expect(voterIds(leader)).toEqual([1, 2, 3]);
   });
 
-  test('is refused in a static quorum', () => {
+  test('is rejected in a static quorum', () => {
     const { quorum, leader, observer } = withObserver({ kraftVersion: 0 });
     expect(add(quorum, leader, observer)).toEqual({
       error: 'UNSUPPORTED_VERSION',
@@ -225,7 +225,7 @@ describe('removing a voter', () => {
     expect(leader.raft?.status).toMatchObject({ state: 'Follower', isVoter: false });
   });
 
-  test('is refused for the last voter, and for a node that is not a voter', () => {
+  test('is rejected for the last voter, and for a node that is not a voter', () => {
     const { quorum, leader } = startedQuorum();
     expect(remove(leader, quorum.node(2), CLUSTER_ID).error).toBe('VOTER_NOT_FOUND');
     expect(remove(leader, quorum.addNode(9, true)).error).toBe('VOTER_NOT_FOUND');
@@ -320,7 +320,7 @@ describe('a voter with a new address or disk', () => {
 
 // Goal: a static quorum becomes dynamic without a restart, once all voters have reported that they support it.
 describe('raising kraft.version to 1', () => {
-  test('is refused until every voter has reported to the leader; then the log has the voters', () => {
+  test('is rejected until every voter has reported to the leader; then the log has the voters', () => {
     const { quorum, leader } = startedQuorum({ kraftVersion: 0 });
     const raft = raftOf(leader);
     const { epoch } = raft.leaderAndEpoch;

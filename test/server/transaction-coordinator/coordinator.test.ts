@@ -29,7 +29,7 @@ class Harness {
   readonly markers: (PendingTransactionMarker & { partition: number; report(errorCode: number): void })[] = [];
   /** Holds the commits of new records back while it is set. */
   unreplicated: (() => void)[] | undefined;
-  refusesRecords = false;
+  rejectsRecords = false;
   hasTopic = true;
   featureLevel = 2;
   #coordinatorEpoch = 0;
@@ -48,7 +48,7 @@ class Harness {
     },
     commitTimeoutMs: 5000,
     append: (_partition, records, onCommitted) => {
-      if (this.refusesRecords) throw new KafkaError('NOT_ENOUGH_REPLICAS');
+      if (this.rejectsRecords) throw new KafkaError('NOT_ENOUGH_REPLICAS');
       if (this.unreplicated === undefined) onCommitted();
       else this.unreplicated.push(onCommitted);
       return this.log.push(...records) - records.length;
@@ -156,13 +156,13 @@ describe('replication', () => {
     expect(harness.end(0, false)).toEqual(['INVALID_TXN_STATE']);
   });
 
-  test('a refused last record is written later', () => {
+  test('a rejected last record is written later', () => {
     const harness = prepared();
-    harness.refusesRecords = true;
+    harness.rejectsRecords = true;
     harness.answerMarkers();
     harness.clock.advance(5000);
     expect(harness.state).toBe('PrepareCommit');
-    harness.refusesRecords = false;
+    harness.rejectsRecords = false;
     harness.clock.advance(1000);
     expect(harness.state).toBe('CompleteCommit');
     expect(harness.markers).toEqual([]);

@@ -177,7 +177,7 @@ const DISTURBING = Object.values<TestApiCall>(CALLS)
   .map(({ method, path }) => `${method} ${path.replaceAll(/:\w+/g, '1')}`);
 
 describe('guards', () => {
-  test('a broker that keeps its data refuses every call that destroys or disturbs, also from the command line', async () => {
+  test('a broker that keeps its data rejects every call that destroys or disturbs, also from the command line', async () => {
     const dataDir = createTempDir();
     onTestFinished(() => removeTempDir(dataDir));
     const kept = await ownBroker({ dataDir, topics: [{ name: 'orders', records: ['a'] }] });
@@ -268,7 +268,7 @@ describe('commands', () => {
     [['--topic', 't', '--lag', '0'], 'cannot be used with'],
     [['--topic', 't', '--count', '-1'], 'whole number'],
     [['--topic', 't', '--timeout', '2000'], 'It needs a unit, such as 2000ms or 2000s.'],
-  ])('ottla wait %j is refused', async (args, message) => {
+  ])('ottla wait %j is rejected', async (args, message) => {
     expect(await runTool('wait', args, { OTTLA_URL: broker.url })).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(message),

@@ -130,7 +130,7 @@ function variantsOf(json: Fields): Fields[] {
   );
 }
 
-test.each(BODIES)('the broker refuses each variant of a body for %s that is not valid (%#)', async (route, body) => {
+test.each(BODIES)('the broker rejects each variant of a body for %s that is not valid (%#)', async (route, body) => {
   expect(problemOfRequest('post', route, body)).toBeUndefined();
   expect(await call(broker.url, `POST ${route}`, body)).toMatchObject({ status: 200 });
   const invalid = variantsOf(body).filter((variant) => problemOfRequest('post', route, variant) !== undefined);

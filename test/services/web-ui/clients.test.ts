@@ -137,10 +137,10 @@ test('bytes that are no request close only their own connection, and the screen 
   const other = await connect(broker);
   // A Produce request that ends early.
   connection.socket.write(Buffer.from([0, 0, 0, 12, 0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff, 0, 99]));
-  const refused = await requestWith(events, () => true);
-  expect(refused.name).toBe('Produce');
-  expect(refused.request).toMatch(/^cannot be decoded: /);
-  expect(refused.errors[0]).toMatch(/^Connection closed: /);
+  const rejected = await requestWith(events, () => true);
+  expect(rejected.name).toBe('Produce');
+  expect(rejected.request).toMatch(/^cannot be decoded: /);
+  expect(rejected.errors[0]).toMatch(/^Connection closed: /);
   while ((await events.next<ClientEvent>('client')) !== null);
   expect(await produceBatch(other, 't', 0, ['still works'])).toBe(0);
 });

@@ -104,16 +104,16 @@ test('the stream of a screen tells the faults, too', async () => {
   expect(await list.next('faults')).toMatchObject([{ api: 'Produce', isActive: true }]);
 });
 
-test('a new offset is shown with its next record before it is set, and refused while members are active', async () => {
+test('a new offset is shown with its next record before it is set, and rejected while members are active', async () => {
   const broker = await start({ page: true, topics: [ORDERS] });
   const consumer = await consume(broker, 'invoices', 'orders');
   const page = await open(broker, '/invoices/live');
   await eventWith<GroupDetail>(page, 'group', ({ lag }) => lag === 0);
   const reset = { topic: 'orders', partition: null, to: { kind: 'shift', by: -2 } };
 
-  const refused = await post(broker, '/invoices/offsets/preview', reset);
-  expect(refused.status).toBe(409);
-  expect(await refused.json()).toEqual({
+  const rejected = await post(broker, '/invoices/offsets/preview', reset);
+  expect(rejected.status).toBe(409);
+  expect(await rejected.json()).toEqual({
     error: 'group invoices has 1 member (billing), so nothing was changed. Stop it first.',
     outcome: 'refused',
   });
@@ -145,7 +145,7 @@ test.each([
   [{ kind: 'offset', offset: 99 }, 'offset 99 is past the end of orders-0'],
   [{ kind: 'time', timestampMs: 9e12 }, 'a time must be in the past, and after 1970'],
   [{ kind: 'shift', by: -2 }, 'group new-group has no offset in orders-0; choose another position'],
-])('%j is refused, as on the command line', async (to, error) => {
+])('%j is rejected, as on the command line', async (to, error) => {
   const broker = await start({ page: true, topics: [ORDERS] });
   const answer = await post(broker, '/new-group/offsets', { topic: 'orders', partition: 0, to });
   expect(await answer.json()).toEqual({ error, outcome: 'refused' });
@@ -177,8 +177,8 @@ test('a partition in which nothing was committed counts as unread, also when no 
 test('the offsets of a group without commits can be set in a topic that is named', async () => {
   const broker = await start({ page: true, topics: [ORDERS] });
   const reset = { topic: null, partition: null, to: { kind: 'offset', offset: 1 } };
-  const refused = await post(broker, '/shipping/offsets/preview', reset);
-  expect(await refused.json()).toEqual({
+  const rejected = await post(broker, '/shipping/offsets/preview', reset);
+  expect(await rejected.json()).toEqual({
     error: 'group shipping has committed no offsets; enter a topic',
     outcome: 'refused',
   });

@@ -336,24 +336,24 @@ describe('sending', () => {
       expect(bytes.toString('hex')).toBe(`${offset === 0 ? '0000000001' : ''}028280808080808020`);
       expect(sent.headers).toEqual(headers);
     }
-    const refused = await send(broker, { topic: 'orders', value: { text: '{"total":"x"}', schemaId: 1 } });
-    expect([refused.status, await refused.json()]).toMatchObject([
+    const rejected = await send(broker, { topic: 'orders', value: { text: '{"total":"x"}', schemaId: 1 } });
+    expect([rejected.status, await rejected.json()]).toMatchObject([
       400,
       { error: expect.stringContaining('the value does not fit its schema: total: ') },
     ]);
   });
 
-  test('a wrong record is refused with the reason, and no topic is created', async () => {
+  test('a wrong record is rejected with the reason, and no topic is created', async () => {
     const broker = await start({ page: true, topics: ['orders'] });
-    const refusal = async (record: object) => {
+    const rejection = async (record: object) => {
       const response = await send(broker, record);
       return [response.status, ((await response.json()) as { error: string }).error];
     };
-    expect(await refusal({ topic: 'ordres' })).toEqual([404, 'there is no topic "ordres"']);
-    expect(await refusal({ topic: 'orders', partition: 9 })).toEqual([400, expect.stringContaining('received 9')]);
-    expect(await refusal({ topic: 'orders', key: 5 })).toEqual([400, expect.stringContaining('"key" must be null')]);
-    expect(await refusal({ topic: 'orders', value: { isUnchanged: true } })).toEqual([400, expect.any(String)]);
-    expect(await refusal({})).toEqual([400, '"topic" must be the name of a topic, received undefined']);
+    expect(await rejection({ topic: 'ordres' })).toEqual([404, 'there is no topic "ordres"']);
+    expect(await rejection({ topic: 'orders', partition: 9 })).toEqual([400, expect.stringContaining('received 9')]);
+    expect(await rejection({ topic: 'orders', key: 5 })).toEqual([400, expect.stringContaining('"key" must be null')]);
+    expect(await rejection({ topic: 'orders', value: { isUnchanged: true } })).toEqual([400, expect.any(String)]);
+    expect(await rejection({})).toEqual([400, '"topic" must be the name of a topic, received undefined']);
   });
 });
 

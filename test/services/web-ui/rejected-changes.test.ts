@@ -1,5 +1,5 @@
 /**
- * Goal: without a controller, the page refuses a change within ten seconds, or soon afterwards calls it unknown. The page has a clock of
+ * Goal: without a controller, the page rejects a change within ten seconds, or soon afterwards calls it unknown. The page has a clock of
  * its own, which only the test moves.
  */
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -14,7 +14,7 @@ import { until } from '../../support/wait.ts';
 import { EventReader } from './event-reader.ts';
 
 const SOON_MS = 10_000;
-const REFUSAL = [
+const REJECTION = [
   503,
   { error: 'The cluster has no active controller, so nothing can be changed. See Doctor.', outcome: 'refused' },
 ];
@@ -70,7 +70,7 @@ test('a broker that knows no controller waits for an election, and never sends t
   const looks = loseController();
   void askForTopic();
   await whileTimeStands('the page looks for the controller', () => looks.mock.calls.length > 0);
-  expect(await answerSoon()).toEqual(REFUSAL);
+  expect(await answerSoon()).toEqual(REJECTION);
   expect(creations).not.toHaveBeenCalled();
 });
 

@@ -101,7 +101,7 @@ test('a topic gets partitions, is emptied and deleted', async () => {
   for (;;) if ((await stream.next('topic')) === null) break;
 });
 
-test('a refusal says what is wrong', async () => {
+test('a rejection says what is wrong', async () => {
   const broker = await start({ page: true });
   expect(await send(broker, 'POST', '', {})).toBe('a topic needs a name');
   expect(await send(broker, 'POST', '', { name: 'a b' })).toContain("'a b' contains one or more characters");

@@ -215,13 +215,13 @@ const compact: Step = async (it) => {
     if (!left.includes(offset)) ledger.slots[offset] = 'compacted';
 };
 
-const refuse = ofConsumer(async (it, consumer, ledger) => {
+const reject = ofConsumer(async (it, consumer, ledger) => {
   const [api, error] = it.pick([
     ['OffsetCommit', 'OFFSET_METADATA_TOO_LARGE'],
     ['Fetch', 'TOPIC_AUTHORIZATION_FAILED'],
     [it.protocol === 'consumer' ? 'ConsumerGroupHeartbeat' : 'JoinGroup', 'COORDINATOR_NOT_AVAILABLE'],
   ] as const);
-  it.note(`refuse ${api}`);
+  it.note(`reject ${api}`);
   const fault = await it.stage.kafka.fault({ api, error, clientId: consumer.settings.clientId, times: 1 });
   if (api === 'OffsetCommit') await consumer.commit(true);
   else if (api === 'Fetch') await consumer.fetch(ledger, 1);
@@ -277,7 +277,7 @@ const STEPS: Readonly<Record<Profile, readonly Step[]>> = {
     compact,
     moveLeader,
   ],
-  plain: [produce, seek, seek, reset, reset, stop, join, deleteRecords, applyRetention, refuse],
+  plain: [produce, seek, seek, reset, reset, stop, join, deleteRecords, applyRetention, reject],
   wild: [stranger(true), stranger(true), forget],
 };
 

@@ -69,7 +69,7 @@ test.each([
   ['--add --allow-principal User:y --operation Any --topic t', 'operation must not be ANY'],
   ['--add --allow-principal User:y --operation Write --group g', 'ResourceType GROUP only supports operations ['],
   ['--add --topic t', 'You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.'],
-])('%s is refused', async (line, text) => {
+])('%s is rejected', async (line, text) => {
   const { code, stdout, stderr } = await run(line);
   expect([code, stdout + stderr]).toEqual([1, expect.stringContaining(text)]);
 });

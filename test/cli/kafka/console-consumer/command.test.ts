@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { tool } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { runTool } from '../../../support/tool-io.ts';
 
-async function refusal(...argv: string[]): Promise<string> {
+async function usageErrorOf(...argv: string[]): Promise<string> {
   const { code, stderr } = await runTool(tool, ['--bootstrap-server', '127.0.0.1:1', ...argv]);
   expect(code).toBe(1);
   return stderr.replace(/^The consumer rebalance protocol.*\n/, '').replace(/^\[[^\]]+\] /, '');
@@ -11,7 +11,7 @@ async function refusal(...argv: string[]): Promise<string> {
 
 const UNKNOWN = 'ERROR Unknown error when running consumer:  (org.apache.kafka.tools.consumer.ConsoleConsumer)\n';
 
-describe('refused command lines', () => {
+describe('rejected command lines', () => {
   test.each([
     [
       ['--topic', ''],
@@ -34,7 +34,7 @@ describe('refused command lines', () => {
         "auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.",
     ],
   ])('%j', async (argv, trace) => {
-    const stderr = (await refusal(...argv)).replace(/^.* comes from --command-property .*\n/m, '');
+    const stderr = (await usageErrorOf(...argv)).replace(/^.* comes from --command-property .*\n/m, '');
     expect(stderr).toBe(`${UNKNOWN}${trace}\n`);
   });
 
@@ -48,7 +48,7 @@ describe('refused command lines', () => {
   });
 
   test('a missing file of formatter properties is reported with the usage', async () => {
-    expect(await refusal('--topic', 't', '--formatter-config', '/no/such/file')).toMatch(
+    expect(await usageErrorOf('--topic', 't', '--formatter-config', '/no/such/file')).toMatch(
       /^\/no\/such\/file\nOption +Desc/,
     );
   });

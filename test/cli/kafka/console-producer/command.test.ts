@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const cluster of clusters.splice(0)) await cluster.close();
 });
 
-/** Starts a broker that keeps the values produced to `t`, or refuses every batch with an error code. */
+/** Starts a broker that keeps the values produced to `t`, or rejects every batch with an error code. */
 async function startCluster(errorCode = 0) {
   const cluster = await FakeCluster.start(1);
   clusters.push(cluster);
@@ -71,7 +71,7 @@ describe('delivery', () => {
     expect((await running).code).toBe(0);
   });
 
-  test('each refused line is logged, the lines are counted, and the exit code is 1', async () => {
+  test('each rejected line is logged, the lines are counted, and the exit code is 1', async () => {
     const { args } = await startCluster(87);
     const result = await runTool(tool, args, new TestIo('first\nsecond line\n'));
     expect(result.code).toBe(1);
@@ -120,7 +120,7 @@ describe('delivery', () => {
   });
 });
 
-describe('refused command lines', () => {
+describe('rejected command lines', () => {
   test.each([
     [['--bootstrap-server', 'localhost:1'], /^Missing required argument "\[topic\]"\nOption /],
     [['--topic', 't'], /^Error while validating the bootstrap address\n\nOption /],

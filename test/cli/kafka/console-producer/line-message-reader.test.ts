@@ -99,7 +99,7 @@ describe('errors', () => {
     [{ 'null.marker': '\t' }, 'null.marker and key.separator may not be equal'],
     [{ 'null.marker': ',' }, 'null.marker and headers.separator may not be equal'],
     [{ 'null.marker': ':' }, 'null.marker and headers.key.separator may not be equal'],
-  ])('properties that contradict each other are refused: %o', (properties, message) => {
+  ])('properties that contradict each other are rejected: %o', (properties, message) => {
     expect(() => reader(properties)).toThrow(new LineFormatError(message));
   });
 });

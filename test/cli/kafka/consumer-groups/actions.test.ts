@@ -47,7 +47,7 @@ describe('--reset-offsets', () => {
     expect(JSON.parse(stdout)).toMatchObject([{ partition: 0 }, { partition: 1 }]);
   });
 
-  test('a plan with a negative offset is refused with the usage', async () => {
+  test('a plan with a negative offset is rejected with the usage', async () => {
     const path = bench.file('negative.csv', 'orders,0,-5\n');
     const { stderr, code } = await groups('--reset-offsets', '--group', 'g', '--from-file', path, '--execute');
     expect(stderr).toMatch(/^Invalid negative offset\nOption +Desc/);

@@ -115,7 +115,7 @@ describe('fields', () => {
     expect(Buffer.concat(chunks).toString()).toBe(values.map((value) => `${value}\n`).join(''));
   });
 
-  test('a null is passed to the deserializer as its literal, and LongDeserializer refuses it', () => {
+  test('a null is passed to the deserializer as its literal, and LongDeserializer rejects it', () => {
     const className = 'org.apache.kafka.common.serialization.LongDeserializer';
     const properties = { 'value.deserializer': className };
     expect(() => format(properties, record(null, null))).toThrow('Size of data received by LongDeserializer is not 8');

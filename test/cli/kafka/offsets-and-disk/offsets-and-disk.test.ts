@@ -48,7 +48,7 @@ describe('kafka-get-offsets', () => {
       ['--time', 'foo'],
       'Malformed time argument foo. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified long format timestamp',
     ],
-  ])('%j is refused', async (argv, message) => {
+  ])('%j is rejected', async (argv, message) => {
     const { stdout, stderr, code } = await bench.run(getOffsets, argv);
     expect([stdout, stderr.split('\n')[0], code]).toEqual(['', `Error occurred: ${message}`, 1]);
   });
@@ -92,7 +92,7 @@ describe('kafka-delete-records', () => {
     ],
     ['no json', 'The input string is not a valid JSON'],
     ['{"version":1}', 'Missing partitions field'],
-  ])('%s is refused', async (text, message) => {
+  ])('%s is rejected', async (text, message) => {
     const { stderr, code } = await run(bench.file('bad.json', text));
     expect([stderr.split('\n')[0], code]).toEqual([message, 1]);
   });
@@ -124,7 +124,7 @@ describe('kafka-log-dirs', () => {
     expect(sizes.get('orders-0')).toBeGreaterThan(sizes.get('orders-2') ?? Number.POSITIVE_INFINITY);
   });
 
-  test('an unknown broker is refused', async () => {
+  test('an unknown broker is rejected', async () => {
     expect(await bench.run(logDirs, ['--describe', '--broker-list', '1,7'])).toEqual({
       stdout: '',
       stderr: 'ERROR: The given brokers do not exist from --broker-list: 7. Current existent brokers: 1\n',
@@ -155,7 +155,7 @@ describe('kafka-groups', () => {
     expect(stdout.trimEnd().split('\n')).toHaveLength(1 + count);
   });
 
-  test('two filters are refused', async () => {
+  test('two filters are rejected', async () => {
     const { stderr, code } = await bench.run(groups, ['--list', '--consumer', '--share']);
     expect([stderr.split('\n')[0], code]).toEqual(['Option "[consumer]" can\'t be used with option "[share]"', 1]);
   });

@@ -10,7 +10,7 @@ import { STORAGE_PARSER } from '../../../../src/cli/kafka/storage/options.ts';
 const parseArguments = (parser: ArgumentParser, argv: readonly string[]) =>
   new ArgumentScan(parser, new ArgReader(argv)).finish();
 
-function refusal(parser: typeof STORAGE_PARSER, ...argv: string[]): string {
+function usageErrorOf(parser: typeof STORAGE_PARSER, ...argv: string[]): string {
   try {
     parseArguments(parser, argv);
   } catch (error) {
@@ -33,7 +33,7 @@ describe('parsing', () => {
   });
 
   test('a missing option is reported with the usage of the subcommand', () => {
-    expect(refusal(STORAGE_PARSER, 'format', '--standalone', '-c', 'x')).toBe(
+    expect(usageErrorOf(STORAGE_PARSER, 'format', '--standalone', '-c', 'x')).toBe(
       [
         'usage: kafka-storage format [-h] --config CONFIG --cluster-id CLUSTER_ID',
         '                     [--add-scram ADD_SCRAM] [--ignore-formatted]',
@@ -48,20 +48,20 @@ describe('parsing', () => {
   });
 
   test('an unknown subcommand is reported with the closest names', () => {
-    expect(refusal(STORAGE_PARSER, 'what')).toContain(
+    expect(usageErrorOf(STORAGE_PARSER, 'what')).toContain(
       "kafka-storage:  error:  invalid   choice:   'what'   (choose  from  'info',\n" +
         "'format', 'version-mapping', 'feature-dependencies', 'random-uuid')\n\nDid you mean:\n\tformat\n",
     );
   });
 
   test('one option of a required exclusive group must be given', () => {
-    expect(refusal(METADATA_QUORUM_PARSER, 'describe', '--status')).toContain(
+    expect(usageErrorOf(METADATA_QUORUM_PARSER, 'describe', '--status')).toContain(
       'kafka-metadata-quorum: error: one  of  the  arguments --bootstrap-server --\nbootstrap-controller is required\n',
     );
   });
 
-  test('two options of an exclusive group are refused', () => {
-    expect(refusal(STORAGE_PARSER, 'format', '-c', 'x', '-t', 'y', '-s', '-N').replace(/\s+/g, ' ')).toContain(
+  test('two options of an exclusive group are rejected', () => {
+    expect(usageErrorOf(STORAGE_PARSER, 'format', '-c', 'x', '-t', 'y', '-s', '-N').replace(/\s+/g, ' ')).toContain(
       'kafka-storage: error: argument --no-initial-controllers/-N: not allowed with argument --standalone/-s',
     );
   });

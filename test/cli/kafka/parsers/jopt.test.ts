@@ -73,7 +73,7 @@ describe('accepted command lines', () => {
   });
 });
 
-describe('refused command lines', () => {
+describe('rejected command lines', () => {
   test.each([
     [['--top', 'x'], 'joptsimple.UnrecognizedOptionException: top is not a recognized option'],
     [['-zookeeper', 'x'], 'joptsimple.UnrecognizedOptionException: z is not a recognized option'],

@@ -131,7 +131,7 @@ test('at a terminal it shows the progress, including new records, but not with -
 });
 
 test.each([['rv(', 'java.lang.RuntimeException: rv( is an invalid regex']])(
-  'the pattern %s is refused',
+  'the pattern %s is rejected',
   async (pattern, trace) => {
     const bench = await ToolFixture.start([]);
     try {

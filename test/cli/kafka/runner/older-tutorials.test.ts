@@ -53,7 +53,7 @@ describe('a removed class', () => {
     expect((await atTerminal(consumer, `--topic orders --max-messages 0 ${suggested}`.trim())).code).toBe(0);
   });
 
-  test('in a script, a missing formatter is refused before the notice about --property, as in Kafka', async () => {
+  test('in a script, a missing formatter is rejected before the notice about --property, as in Kafka', async () => {
     const result = await bench.run(consumer, '--topic orders --formatter a.B --property print.key=true'.split(' '));
     expect(result).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(/^a\.B\nOption /) });
   });
@@ -89,7 +89,7 @@ describe('a producer', () => {
     expect(await bench.run(produce, ['quiet', '--create'], { stdin: 'a\n' })).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('that refuses a missing topic gives the command that creates it', async () => {
+  test('that rejects a missing topic gives the command that creates it', async () => {
     const { code, stderr } = await piped(produce, 'invoices');
     const command = `ottla topics create -b ${bench.broker.bootstrapServers} invoices`;
     expect([code, stderr.split('\n').at(-2)]).toEqual([1, `To create it, add --create, or run: ${command}`]);

@@ -1,4 +1,4 @@
-/** Goal: kafka-storage formats directories as Apache Kafka 4.4 does, and refuses the same mistakes. */
+/** Goal: kafka-storage formats directories as Apache Kafka 4.4 does, and rejects the same mistakes. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ describe('format', () => {
   test.each([
     ['log.dirs=', "Configuration 'log.dirs' must not be empty. Valid values include: any non-empty value"],
     ['log.dirs=/a,,/b', "Configuration 'log.dirs' values must not be empty."],
-  ])('an empty directory name is refused: %s', async (line, message) => {
+  ])('an empty directory name is rejected: %s', async (line, message) => {
     const { stderr, code } = await format(writeConfig(line), '--standalone');
     const exception = `Exception in thread "main" org.apache.kafka.common.config.ConfigException: ${message}`;
     expect(stderr.split('\n')).toEqual([exception, expect.stringContaining('the configuration comes from'), '']);
@@ -72,7 +72,7 @@ describe('format', () => {
     expect(dump.stdout).not.toContain('isvalid: false');
   });
 
-  test('a formatted directory is refused, skipped with -g, and never taken over by another cluster', async () => {
+  test('a formatted directory is rejected, skipped with -g, and never taken over by another cluster', async () => {
     const config = writeConfig();
     await format(config, '--standalone');
     expect((await format(config, '--standalone')).stderr).toBe(
@@ -127,7 +127,7 @@ describe('format', () => {
     [['-s', '--feature', 'foo'], "Can't parse feature=level string foo: equals sign not found."],
     [['-s', '--release-version', '9.9'], "Unknown metadata.version '9.9'. Supported metadata.version are: 3.3-IV3"],
     [['-I', 'x'], 'java.lang.IllegalArgumentException: No @ found in dynamic voter string.'],
-  ])('%j is refused', async (options, message) => {
+  ])('%j is rejected', async (options, message) => {
     const result = await format(writeConfig(), ...options);
     expect(result.code).toBe(1);
     expect(result.stderr).toContain(message);

@@ -1,4 +1,4 @@
-/** Goal: kafka-topics refuses what Kafka's refuses, with its texts, streams and exit codes. */
+/** Goal: kafka-topics rejects what Kafka's rejects, with its texts, streams and exit codes. */
 import { describe, expect, test } from 'vitest';
 import { checkTopicConfigs } from '../../../../src/cli/kafka/admin/topic-config-check.ts';
 import { TopicFilter } from '../../../../src/cli/kafka/admin/topic-filter.ts';
@@ -85,7 +85,7 @@ describe('values', () => {
       'maybe',
       'Invalid value maybe for configuration preallocate: Expected value to be either true or false',
     ],
-  ])('%s=%s is refused before a request is sent', (name, value, message) => {
+  ])('%s=%s is rejected before a request is sent', (name, value, message) => {
     expect(() => checkTopicConfigs(new Map([[name, value]]))).toThrow(message);
   });
 

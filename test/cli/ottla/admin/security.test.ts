@@ -263,6 +263,6 @@ test.each([
   'users delete x',
   'configs set log.retention.ms=1 --broker default',
   'configs unset log.retention.ms --broker default',
-])('a read-only client refuses %s', async (line) => {
+])('a read-only client rejects %s', async (line) => {
   expect(await json(`${line} -X ottla.read.only=prod`)).toMatchObject({ code: 'READ_ONLY', outcome: 'refused' });
 });

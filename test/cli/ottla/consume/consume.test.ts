@@ -168,7 +168,7 @@ test.each([
   [['orders', '--partition', '3'], 'orders has no partition 3; it has partitions 0 to 2'],
   [['orders', '--since', 'yesterday'], 'It must be like 10m'],
   [['orders', '--until', '2999-01-01'], 'It must be in the past'],
-])('%j is refused', async (argv, message) => {
+])('%j is rejected', async (argv, message) => {
   const { code, stderr } = await bench.run(tool, argv);
   expect(code).toBe(1);
   expect(stderr).toContain(message);

@@ -198,7 +198,7 @@ describe('a pattern', () => {
     [['shop.*', '-p', '2'], 'shop.eu has no partition 2'],
     [['-r', 'shop'], "A pattern stands in place of the topic: 'orders-*'."],
     [['shop.eu,shop.us'], 'invalid topic name "shop.eu,shop.us". Separate topics with spaces.'],
-  ])('%j is refused', async (argv, text) => {
+  ])('%j is rejected', async (argv, text) => {
     expect(await start(...argv).result).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
   });
 

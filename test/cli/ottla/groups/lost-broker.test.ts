@@ -30,11 +30,11 @@ test.each([
   onTestFinished(() => stranger?.close());
   await settle([1].flatMap((id) => nodes.get(id) ?? []));
 
-  const refusals = await Promise.all(
+  const rejections = await Promise.all(
     ['topics empty orders', 'groups reset billing --to end -y'].map((line) => ottla(line)),
   );
-  for (const refusal of refusals)
-    expect(refusal).toMatchObject({
+  for (const rejection of rejections)
+    expect(rejection).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/no leader answers for orders-1, so nothing was \w+: broker 2 does not answer/),
     });

@@ -1,4 +1,4 @@
-/** Goal: a record that is decoded, edited and encoded again changes only where it was edited, or it is refused. */
+/** Goal: a record that is decoded, edited and encoded again changes only where it was edited, or it is rejected. */
 import { describe, expect, test } from 'vitest';
 import { command as consumeTool } from '../../../../src/cli/ottla/consume/command.ts';
 import { command as produceTool } from '../../../../src/cli/ottla/produce/command.ts';
@@ -159,7 +159,7 @@ describe('Avro', () => {
   });
 });
 
-test('JSON keeps its numbers and its order through an edit, or is refused', async () => {
+test('JSON keeps its numbers and its order through an edit, or is rejected', async () => {
   const { topic, id } = await topicWith('JSON', { type: 'object' });
   const text = '{"b":1.10,"2":202601180000000014,"total":7}';
   expect(await edited(topic, { value: id + hex(text) }, (one) => one.replace(':7', ':0'))).toEqual({

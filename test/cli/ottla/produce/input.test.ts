@@ -115,7 +115,7 @@ test('other bytes and empty lines are sent with a warning, and binary input exac
   expect(await produce(valueBytes, '--encoding', 'binary')).toMatchObject({ stderr: '', records: [{ valueBytes }] });
 });
 
-test('UTF-16 after UTF-8 is refused, and other NUL bytes are sent with a warning', async () => {
+test('UTF-16 after UTF-8 is rejected, and other NUL bytes are sent with a warning', async () => {
   const mixed = Buffer.concat([Buffer.from('the first line of the file\r\n'), Buffer.from('мир\r\n', 'utf16le')]);
   expect(await produce(mixed)).toMatchObject({
     code: 1,

@@ -153,7 +153,7 @@ test.each([
   [['orders', '--input', 'json'], '{"id":1}', 'line 1: it has no "value"'],
   [[], 'a', 'missing topic. Usage: ottla produce TOPIC'],
   [['--create', 'orders'], 'a', 'the topic stands before the options'],
-])('%j is refused', async (argv, stdin, message) => {
+])('%j is rejected', async (argv, stdin, message) => {
   const { code, stderr } = await bench.run(tool, argv, { stdin });
   expect(code).toBe(1);
   expect(stderr).toContain(message);

@@ -147,7 +147,7 @@ describe('edits', () => {
     expect(await newest(a, 'prices')).toBe('{"price":1.1}');
   });
 
-  test('different edits of value and decodedValue are refused', async () => {
+  test('different edits of value and decodedValue are rejected', async () => {
     expect(await restore(a, 'both', edited(orders, { item: 'cake' }, { total: 1 }), '--schema')).toMatchObject({
       code: 1,
       stderr: oneLine('both "value" and "decodedValue"'),

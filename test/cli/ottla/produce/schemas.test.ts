@@ -64,7 +64,7 @@ describe('produce --schema', () => {
     [['plain', '--schema', 'order-value'], 'there is no schema with the subject or id "order-value"'],
     [['plain', '--schema', 'https://ann:hush@host'], 'The URL of a registry goes after --schema-registry'],
     [['--schema', 'orders'], 'missing topic. Put it before the options'],
-  ])('%j is refused', async (argv, message) => {
+  ])('%j is rejected', async (argv, message) => {
     const stdin = '{"id":"x","total":1}\n{"id":"y","total":"no"}\n';
     const { code, stderr } = await run(produceTool, argv, { stdin });
     expect(code).toBe(1);

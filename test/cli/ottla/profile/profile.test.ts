@@ -252,7 +252,7 @@ test.each([
   ['use', 'the name is missing'],
   ['use nothing', 'unknown profile'],
   ['remove local-left', 'ottla purge'],
-])('ottla profile %s is refused', async (line, text) => {
+])('ottla profile %s is rejected', async (line, text) => {
   expect(await runLine(`profile ${line}`)).toMatchObject(failure(text));
   expect((await runLine('profile list')).stdout).toContain('There are no profiles');
 });

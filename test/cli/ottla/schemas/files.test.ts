@@ -163,8 +163,8 @@ test('a record that does not fit, has more fields or has a prefix gets a warning
     'ottla consume: 2 values did not fit proto/shop/order.proto',
     '',
   ]);
-  const refused = await run(produce, [topic, ...PROTO], '{"id":"a"}\n{"id":5}');
-  expect([refused.code, refused.stderr]).toEqual([
+  const rejected = await run(produce, [topic, ...PROTO], '{"id":"a"}\n{"id":5}');
+  expect([rejected.code, rejected.stderr]).toEqual([
     1,
     expect.stringContaining('line 2: the value does not fit shop.Order'),
   ]);
@@ -217,7 +217,7 @@ test('an import that only declares options may be missing', async () => {
 });
 
 describe('before anything connects', () => {
-  const refusalOf = async (argv: readonly string[]): Promise<string> => {
+  const rejectionOf = async (argv: readonly string[]): Promise<string> => {
     const line = ['t', '-b', 'no address', ...argv];
     const [first, second] = await Promise.all(
       [consume, produce].map((tool) => runCaptured(tool, line, { cwd: bench.directory })),
@@ -244,9 +244,9 @@ describe('before anything connects', () => {
     ['a.avsc', record('A', '{"name":"a","type":\n["int","int"]}'), 'line 4: Duplicate in union: int'],
     ['a.avsc', record('A', '\n{"name":"a-b","type":"int"}'), 'line 4: Illegal character in: a-b'],
     ['a.avsc', '\n"strng"', 'line 2: The type strng is used'],
-  ])('%s with %j is refused: %s', async (name, text, problem) => {
+  ])('%s with %j is rejected: %s', async (name, text, problem) => {
     write({ [`wrong/${name}`]: text.replaceAll('\n', '\r\n') });
-    expect(await refusalOf(['--schema-file', `wrong/${name}`])).toContain(`: wrong/${name}, ${problem}`);
+    expect(await rejectionOf(['--schema-file', `wrong/${name}`])).toContain(`: wrong/${name}, ${problem}`);
   });
 
   test('a file that another one needs is named with its own line', async () => {
@@ -256,10 +256,10 @@ describe('before anything connects', () => {
       'deep/a.avsc': record('A', '{"name":"b","type":"B"}'),
       'deep/B.avsc': record('B', '\n\n{"name":"c" "type":"int"}'),
     });
-    expect(await refusalOf(['--schema-file', 'deep/a.proto'])).toContain(
+    expect(await rejectionOf(['--schema-file', 'deep/a.proto'])).toContain(
       `${join('deep', 'b.proto')}, line 4: Could not`,
     );
-    expect(await refusalOf(['--key-schema-file', 'deep/a.avsc'])).toContain(
+    expect(await rejectionOf(['--key-schema-file', 'deep/a.avsc'])).toContain(
       `${join('deep', 'B.avsc')}, line 5: it is not`,
     );
   });
@@ -270,8 +270,8 @@ describe('before anything connects', () => {
     [['--schema-file', 'gone.proto'], 'gone.proto does not exist'],
     [['--schema-file', 'proto'], 'proto is a directory'],
     [[...PROTO, '--import-path', 'gone'], '--import-path gone is not a directory'],
-  ])('%j is refused', async (argv, problem) => {
-    expect(await refusalOf(argv)).toContain(problem);
+  ])('%j is rejected', async (argv, problem) => {
+    expect(await rejectionOf(argv)).toContain(problem);
   });
 });
 

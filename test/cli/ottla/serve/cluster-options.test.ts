@@ -31,7 +31,7 @@ describe('--initial-controllers', () => {
     [`localhost:9093:${DIRECTORY_ID}`, 'must be ID@HOST:PORT:DIRECTORY_ID'],
     ['1@localhost:9093', 'must be ID@HOST:PORT:DIRECTORY_ID'],
     ['1@localhost:9093:short', 'The directory id of controller 1 must be a UUID in base64, received "short"'],
-  ])('refuses %j', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(() => parseVoters(text)).toThrow(message);
   });
 });

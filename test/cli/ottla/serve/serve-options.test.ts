@@ -84,7 +84,7 @@ describe('--topic', () => {
     ['a:0', 'PARTITIONS of --topic a:0 must be a whole number from 1, received "0"'],
     ['a:1:x', 'RF of --topic a:1:x must be a whole number from 1, received "x"'],
     ['a:1:1:compact', 'a config of --topic a:1:1:compact must be key=value, received "compact"'],
-  ])('refuses %s', (text, message) => {
+  ])('rejects %s', (text, message) => {
     expect(() => parseTopicSpec(text)).toThrow(message);
   });
 });

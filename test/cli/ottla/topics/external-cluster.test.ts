@@ -193,7 +193,7 @@ describe('a pattern', () => {
   });
 
   test.each(['create new*', 'alter plain b* -p 2', 'empty plain *', 'delete --if-exists pl*'])(
-    'is refused by %s',
+    'is rejected by %s',
     async (line) => {
       const { code, stderr } = await ottla(`topics ${line}`);
       expect([code, stderr]).toEqual([1, expect.stringContaining('a change takes no pattern')]);

@@ -51,7 +51,7 @@ test('a duration or a size is repeated as it was understood, and a doubtful one 
 });
 
 test.each(['alter __consumer_offsets -p 60', 'add-partitions __consumer_offsets orders --num 1'])(
-  '%s is refused',
+  '%s is rejected',
   async (line) => {
     await ottla('groups reset any --create -t orders --to start -y');
     await ottla('groups delete any');
@@ -150,7 +150,7 @@ test.each([
   ['create x --compact', '-c cleanup.policy=compact'],
   ['delete -r orders', 'Names are exact'],
   ['trim-prefix orders --offset 1', 'ottla delete-records'],
-])('%s is refused, and changes nothing: %s', async (line, reason) => {
+])('%s is rejected, and changes nothing: %s', async (line, reason) => {
   const before = await everything();
   const { code, stdout, stderr } = await ottla(`topics ${line}`);
   expect([code, stdout, stderr]).toEqual([1, '', expect.stringMatching(/^ottla topics: /)]);

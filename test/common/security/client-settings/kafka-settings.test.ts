@@ -265,7 +265,7 @@ describe('certificates', () => {
     [{ ...SSL, ...pair, 'ssl.key.location': '-----BEGIN hush' }, 'must be the path of a file'],
     [{ ...SSL, ...pair, 'ssl.key.location': write('b.key', encrypted) }, 'has an encrypted key; set ssl.key.password'],
     [{ ...SSL, ...pair, 'ssl.key.location': 'b.key', 'ssl.key.password': 'hush!' }, 'does not open the key'],
-  ])('%o is refused without its secret', (given, text) => {
+  ])('%o is rejected without its secret', (given, text) => {
     expect(() => merged(given)).toThrow(text);
     expect(() => merged(given)).not.toThrow('hush');
   });

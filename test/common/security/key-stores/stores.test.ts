@@ -122,7 +122,7 @@ test.each([
   ['ssl.keystore.key is set, but ssl.keystore.certificate.chain is not', inline(plainKey, '')],
   ['the password of an encrypted key is ssl.key.password', inline(aesKey, chain, wrong)],
   ['asks for more than 1500000 hash iterations', inline(encryptedPem(endless), chain, keyPassword)],
-])('a wrong store is refused: %s', (sentence, configs) => {
+])('a wrong store is rejected: %s', (sentence, configs) => {
   expect(() => read(configs)).toThrow(sentence);
   expect(() => read(configs)).not.toThrow(/-secret|BEGIN/);
 });
@@ -142,7 +142,7 @@ describe('damaged stores', () => {
     }
   }
 
-  function expectReadOrRefused(configs: Record<string, string>): void {
+  function expectReadOrRejected(configs: Record<string, string>): void {
     try {
       read(configs);
     } catch (error) {
@@ -157,19 +157,19 @@ describe('damaged stores', () => {
   test.each([
     ['JKS', readFileSync(fixture('keytool.jks')), 'truststore', ''],
     ['PKCS12', sequence(pfx.child(0).bytes, pfx.child(1).bytes), 'keystore', 'store-secret'],
-  ])('%s is read or refused, whatever is changed in it', (name, file, kind, password) => {
+  ])('%s is read or rejected, whatever is changed in it', (name, file, kind, password) => {
     const configsOf = (bytes: Buffer) => ({
       [`${kind}.location`]: written(name, bytes),
       [`${kind}.password`]: password,
     });
     expect(() => read(configsOf(file))).not.toThrow();
-    for (const bytes of mutations(file, 41)) expectReadOrRefused(configsOf(bytes));
+    for (const bytes of mutations(file, 41)) expectReadOrRejected(configsOf(bytes));
   });
 
-  test('an encrypted key in PEM is read or refused, whatever is changed in it', () => {
+  test('an encrypted key in PEM is read or rejected, whatever is changed in it', () => {
     const der = key.export({ type: 'pkcs8', format: 'der', cipher: 'aes-128-cbc', passphrase: 'key-secret' });
-    for (const bytes of mutations(der, 37)) expectReadOrRefused(inline(encryptedPem(bytes), chain, keyPassword));
-    for (const text of mutations(Buffer.from(chain), 37)) expectReadOrRefused(inline(plainKey, text.toString()));
+    for (const bytes of mutations(der, 37)) expectReadOrRejected(inline(encryptedPem(bytes), chain, keyPassword));
+    for (const text of mutations(Buffer.from(chain), 37)) expectReadOrRejected(inline(plainKey, text.toString()));
   });
 });
 

@@ -35,7 +35,7 @@ test.each(CONVERSATIONS)('the responses are those of Kafka: $what', async ({ lis
   expect(await converse(broker[listener], steps)).toEqual(answers);
 });
 
-test('the log says once why a client is refused, and has no secrets', async () => {
+test('the log says once why a client is rejected, and has no secrets', async () => {
   const sendPasswords = async (token: string): Promise<void> => {
     const connection = await connectTo(broker.login);
     await saslHandshake(connection, 'PLAIN');
@@ -77,14 +77,14 @@ test('the credentials of HTTP clients are checked with the mechanisms of their l
   const names = [];
   for (const credentials of good) names.push(await check(credentials));
   expect(names).toEqual(['alice', 'carol', 'carol', 'a=b,c', 'dave']);
-  const refusals = await Promise.all([
+  const rejections = await Promise.all([
     check({ user: 'carol', password: 'secret' }),
     check({ user: 'eve', password: '' }),
     check({ token }, 'SIGNED'),
     check(carol, 'SIGNED'),
     check(carol, 'PLAINTEXT'),
   ]);
-  expect(new Set(refusals)).toEqual(new Set(['SASL_AUTHENTICATION_FAILED']));
+  expect(new Set(rejections)).toEqual(new Set(['SASL_AUTHENTICATION_FAILED']));
 });
 
 test('no request has an effect in the middle of authentication', async () => {

@@ -183,7 +183,7 @@ function at(listener: keyof Addresses, what: string, ...turns: readonly (readonl
   return { what, listener, steps: turns.map(([step]) => step), answers: turns.map(([, answer]) => answer) };
 }
 
-function refused(what: string, mechanism: string, text: string | (() => string), answer: string): Conversation {
+function rejected(what: string, mechanism: string, text: string | (() => string), answer: string): Conversation {
   return at('login', what, [handshake(mechanism), BEGUN], [token(text), answer], [metadata, CLOSED]);
 }
 
@@ -245,15 +245,15 @@ const ORDER: readonly Conversation[] = [
 ];
 
 const PASSWORDS: readonly Conversation[] = [
-  refused('a wrong password', 'PLAIN', '\0alice\0other', '58 Authentication failed: Invalid username or password'),
-  refused('an unknown user', 'PLAIN', '\0eve\0secret', '58 Authentication failed: Invalid username or password'),
-  refused('no user', 'PLAIN', '\0\0secret', '58 Authentication failed: username not specified'),
-  refused('no password', 'PLAIN', '\0eve\0', '58 Authentication failed: password not specified'),
-  refused('too few parts', 'PLAIN', 'alice', '58 Invalid SASL/PLAIN response: expected 3 tokens, got 1'),
-  refused('too many parts', 'PLAIN', `${ALICE}\0\0\0`, '58 Invalid SASL/PLAIN response: expected 3 tokens, got 4'),
-  refused('PLAIN for somebody else', 'PLAIN', `bob${ALICE}`, OTHER_ID),
-  refused('SCRAM for somebody else', 'SCRAM-SHA-256', 'n,a=bob,n=carol,r=nonce', OTHER_ID),
-  refused('SCRAM with channel binding', 'SCRAM-SHA-256', 'y,,n=carol,r=nonce', invalid('SCRAM-SHA-256')),
+  rejected('a wrong password', 'PLAIN', '\0alice\0other', '58 Authentication failed: Invalid username or password'),
+  rejected('an unknown user', 'PLAIN', '\0eve\0secret', '58 Authentication failed: Invalid username or password'),
+  rejected('no user', 'PLAIN', '\0\0secret', '58 Authentication failed: username not specified'),
+  rejected('no password', 'PLAIN', '\0eve\0', '58 Authentication failed: password not specified'),
+  rejected('too few parts', 'PLAIN', 'alice', '58 Invalid SASL/PLAIN response: expected 3 tokens, got 1'),
+  rejected('too many parts', 'PLAIN', `${ALICE}\0\0\0`, '58 Invalid SASL/PLAIN response: expected 3 tokens, got 4'),
+  rejected('PLAIN for somebody else', 'PLAIN', `bob${ALICE}`, OTHER_ID),
+  rejected('SCRAM for somebody else', 'SCRAM-SHA-256', 'n,a=bob,n=carol,r=nonce', OTHER_ID),
+  rejected('SCRAM with channel binding', 'SCRAM-SHA-256', 'y,,n=carol,r=nonce', invalid('SCRAM-SHA-256')),
   scramEnds('SCRAM with an extension', scram('SCRAM-SHA-256', 'carol', 'pässword', { extensions: ',x=y' }), 'ok'),
   scramEnds('SCRAM with signs in the name', scram('SCRAM-SHA-512', 'a=3Db=2Cc', 'pw'), 'ok'),
   scramEnds('SCRAM with a wrong password', scram('SCRAM-SHA-256', 'carol', 'pw'), invalid('SCRAM-SHA-256')),
@@ -299,9 +299,9 @@ const BEARER_TOKENS: readonly Conversation[] = [
     [handshake('OAUTHBEARER'), BEGUN],
     [token(() => bearer(unsecured(), 'trace=a b\x01', 'a=dave')), 'session'],
   ),
-  refused('a wrong SASL extension', 'OAUTHBEARER', () => bearer(unsecured(), 'a1=b\x01'), invalid('OAUTHBEARER')),
-  refused('no bearer token', 'OAUTHBEARER', 'n,,\x01a=b\x01\x01', invalid('OAUTHBEARER')),
-  refused(
+  rejected('a wrong SASL extension', 'OAUTHBEARER', () => bearer(unsecured(), 'a1=b\x01'), invalid('OAUTHBEARER')),
+  rejected('no bearer token', 'OAUTHBEARER', 'n,,\x01a=b\x01\x01', invalid('OAUTHBEARER')),
+  rejected(
     'a bearer token for somebody else',
     'OAUTHBEARER',
     () => bearer(unsecured(), '', 'a=bob'),
@@ -309,7 +309,7 @@ const BEARER_TOKENS: readonly Conversation[] = [
   ),
   at(
     'login',
-    'a request after a refused token',
+    'a request after a rejected token',
     [handshake('OAUTHBEARER'), BEGUN],
     [token(bearer('a')), INVALID_TOKEN],
     [heartbeat, '34'],

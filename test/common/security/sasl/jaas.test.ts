@@ -34,7 +34,7 @@ test.each([
   ['x required password=1sword;', 'Value not specified'],
   ['x sword;', 'control flag'],
   ['x required password=a;sword;', 'should be 1 module'],
-])('%j is refused without a part of the password', (text, message) => {
+])('%j is rejected without a part of the password', (text, message) => {
   expect(() => parseJaasConfig(text)).toThrow(message);
   expect(() => parseJaasConfig(text)).not.toThrow(/\bsword/);
 });

@@ -79,7 +79,7 @@ test('a peer that does not authenticate in time is disconnected, and a rejection
   const wrong = await logIn(login, 'PLAIN', '\0alice\0wrong');
   // A second guess in the meantime is not looked at.
   const secondGuess = sendToken(wrong.connection, '\0alice\0secret').catch(String);
-  await until('the refusal waits', () => clock.heldCount(delayMs) === 1);
+  await until('the rejection waits', () => clock.heldCount(delayMs) === 1);
   await metadata(good.connection);
   expect(await Promise.race([wrong.answer, 'no answer yet'])).toBe('no answer yet');
   clock.release(delayMs);
@@ -158,7 +158,7 @@ test('users of kafka-storage and kafka-configs authenticate, and a session ends 
   await runOwnTool('kafka-configs', ...alter, '--add-config', 'SCRAM-SHA-256=[iterations=8192,password=second]');
   await until('bob can log in', async () => (await logInAs('bob', 'second')).errorCode === 0);
   await runOwnTool('kafka-configs', ...alter, '--delete-config', 'SCRAM-SHA-256');
-  await until('bob is refused', async () => (await logInAs('bob', 'second')).errorCode === 58);
+  await until('bob is rejected', async () => (await logInAs('bob', 'second')).errorCode === 58);
 
   const withToken = () => logInAs(tokenId, hmac.toString('base64'), ',tokenauth=true');
   const { connection } = await withToken();
@@ -199,7 +199,7 @@ test('nodes authenticate to each other, renew their sessions, and say once when 
     timeoutMs: 60_000,
   });
   await until(
-    'the follower is refused three times',
+    'the follower is rejected three times',
     () => nodes.linesWith(/has no SCRAM-SHA-256 credential/).length >= 3,
   );
   expect(nodes.linesWith(/^ERROR/)).toEqual([
@@ -297,5 +297,5 @@ test('tokens and keys come from an identity provider, whose keys may change', as
   expect(await accepts(nextKey)).toBe(true);
   published = oldKey;
   clock.jump(HOUR_MS);
-  await until('the withdrawn key is refused', async () => !(await accepts(nextKey)));
+  await until('the withdrawn key is rejected', async () => !(await accepts(nextKey)));
 });

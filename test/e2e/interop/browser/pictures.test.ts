@@ -73,7 +73,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
   test.each([
     [
-      'a language that Intl refuses',
+      'a language that Intl rejects',
       "Object.defineProperty(Navigator.prototype, 'language', { value: 'en-US@posix' })",
       '.uplot',
     ],

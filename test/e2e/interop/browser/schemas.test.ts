@@ -34,7 +34,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       expect(page.errors).toEqual([]);
     });
 
-    test('shows what changed, and refuses a version that breaks the rule with the reason', async () => {
+    test('shows what changed, and rejects a version that breaks the rule with the reason', async () => {
       await register([{ name: 'id', type: 'long' }]);
       await register([
         { name: 'id', type: 'long' },

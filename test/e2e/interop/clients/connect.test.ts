@@ -118,7 +118,7 @@ describe.skipIf(isMissing(apacheKafka, 'javac'))('Kafka Connect 4.4', { timeout:
         ? /REST server listening at (http\S+\/),/.exec(started.stderr)?.[1]
         : undefined,
     );
-    // A worker refuses changes while it joins its group.
+    // A worker rejects changes while it joins its group.
     const put = (name: string, config: object) =>
       untilWorker(`the worker takes the connector ${name}`, async () => {
         const request = {

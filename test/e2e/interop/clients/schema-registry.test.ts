@@ -1,6 +1,6 @@
 /**
  * Goal: real serializers work unchanged with the registry on the broker's own port. Each of them registers a schema, writes, reads
- * with a newer version, and is refused when it registers an incompatible one; in all formats that it has.
+ * with a newer version, and is rejected when it registers an incompatible one; in all formats that it has.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -111,7 +111,7 @@ describe.skipIf(isMissing('javac', flinkPackage))("Confluent's Java client and F
     expect(await linesOf('java', ...FAST_JVM, '-cp', classes, join(programs, 'Flink.java'))).toEqual([
       'flink [{"name": "Ada", "age": 7}, {"name": "Bob", "age": 40}] [1, 2]',
       'compatible false',
-      'refused 409',
+      'rejected 409',
     ]);
   });
 

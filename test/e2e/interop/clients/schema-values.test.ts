@@ -1,6 +1,6 @@
 /**
  * Goal: for generated schemas and values of all three formats, ottla reads what Confluent's Python serializers write, writes what
- * they write, refuses what they refuse, and copies every record byte for byte through jq and JavaScript. OTTLA_VALUE_SEEDS=FIRST,COUNT
+ * they write, rejects what they reject, and copies every record byte for byte through jq and JavaScript. OTTLA_VALUE_SEEDS=FIRST,COUNT
  * chooses other seeds.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

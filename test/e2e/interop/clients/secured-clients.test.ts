@@ -40,11 +40,12 @@ const addresses = { SSL: '', SASL_PLAINTEXT: '', SASL_SSL: '' };
 const SCOPE = 'kafka';
 
 const OK = /^ok$/;
-/** kafkajs does not read the refusal of its bearer token, and gets an error for its next request. */
-const LOGIN_REFUSED = /SASL_AUTHENTICATION_FAILED|authentication ?(?:failed|error|Exception)|current SASL state/i;
+/** kafkajs does not read the rejection of its bearer token, and gets an error for its next request. */
+const AUTHENTICATION_FAILED =
+  /SASL_AUTHENTICATION_FAILED|authentication ?(?:failed|error|Exception)|current SASL state/i;
 const NOT_ALLOWED = /AUTHORIZATION_FAILED|authorization ?(?:failed|Exception)|Not authorized/i;
 const UNTRUSTED_BROKER = /certificate|SSL handshake failed/i;
-/** With TLS 1.3, a client learns only from the closed connection that its certificate is refused. */
+/** With TLS 1.3, a client learns only from the closed connection that its certificate is rejected. */
 const DISCONNECTED =
   /certificate|SSL|closed|disconnect|EOF|reset|broken pipe|Timeout|transport failure|brokers are down/i;
 
@@ -91,7 +92,7 @@ function attemptsOf(client: string): Attempt[] {
   const logins = (['SASL_PLAINTEXT', 'SASL_SSL'] as const).flatMap((protocol) =>
     MECHANISMS.flatMap((mechanism) => [
       attempt(protocol, 'good', OK, { mechanism }),
-      attempt(protocol, 'wrong', LOGIN_REFUSED, { mechanism, password: 'wrong', scope: 'other' }),
+      attempt(protocol, 'wrong', AUTHENTICATION_FAILED, { mechanism, password: 'wrong', scope: 'other' }),
     ]),
   );
   return [

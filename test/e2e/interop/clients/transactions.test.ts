@@ -20,7 +20,7 @@ import { until } from '../../../support/wait.ts';
 const programs = join(repository, 'test/e2e/interop/clients/transactions');
 const python = process.env['OTTLA_PYTHON'] ?? join(repository, 'node_modules/.cache/ottla-python/bin/python');
 
-/** Plays the story. Returns the values that were read, and `refused` for the commit of the fenced producer. */
+/** Plays the story. Returns the values that were read, and `rejected` for the commit of the fenced producer. */
 type Story = (bootstrap: string, name: string) => Promise<string[]>;
 
 const withJava: Story = (...args) => runJava(join(programs, 'Transactions.java'), ...args);
@@ -42,7 +42,7 @@ const withKafkajs: Story = async (bootstrap, topic) => {
     await (await begin(first, 'aborted')).abort();
     const fenced = await begin(first, 'fenced');
     const last = await begin(second, 'last');
-    await fenced.commit().catch(() => lines.push('refused'));
+    await fenced.commit().catch(() => lines.push('rejected'));
     await last.commit();
     await consumer.subscribe({ topic, fromBeginning: true });
     await consumer.run({
@@ -88,7 +88,7 @@ describe.each([
     ]);
     await untilMetadataPropagated(running.bootstrap);
     const lines = await story(running.bootstrap, name);
-    expect(lines.sort().join()).toBe('committed,committed,committed,last,last,last,refused');
+    expect(lines.sort().join()).toBe('committed,committed,committed,last,last,last,rejected');
     await until('the last marker is written', async () => (await stableOffset(address, name, name)) !== 'unstable');
     expect(await stableOffset(address, name, name)).toBe(1);
   }

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of compose files.
 /**
- * Goal: ottla reads a project as `docker compose config` does, and names what Docker refuses or warns of.
+ * Goal: ottla reads a project as `docker compose config` does, and names what Docker rejects or warns of.
  * OTTLA_COMPOSE_SEEDS=FIRST,COUNT chooses other generated projects. Seed 1110 shows a difference that docs/reference/differences.md names.
  */
 import { writeFileSync } from 'node:fs';
@@ -91,7 +91,7 @@ const ACCEPTED: Record<string, Project> = {
   'a service that is reset': one(`${KAFKA}  b: { image: b }\n---\nservices: { b: !reset null }\n`),
 };
 
-const REFUSED: Record<string, Project> = Object.fromEntries(
+const REJECTED: Record<string, Project> = Object.fromEntries(
   [
     ...['environment: [{ A: b }]', 'environment: { A: [1] }', 'environment: A=b', 'environment: ["A = b"]'],
     ...['environment:', 'environment: { 1: a }', 'ports: "1:1"', 'ports: [{ published: 1 }]', 'command: [sleep, 1]'],
@@ -119,7 +119,7 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
     expect(docker.view, docker.messages).toBeDefined();
   });
 
-  test.each(Object.entries(REFUSED))('refuses %j', async (_, project) => {
+  test.each(Object.entries(REJECTED))('rejects %j', async (_, project) => {
     expect((await expectSame(project)).docker.view).toBeUndefined();
   });
 

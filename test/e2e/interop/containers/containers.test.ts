@@ -179,7 +179,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     await expectClosed(29_092, await host.addOutsider('overlapping', '172.17.5'));
     await host.addBridge('br-lan', '10.7.0.1/24');
     await expectClosed(29_092, await host.addContainer('br-lan', '10.7.0'));
-    await until('the refusal is logged', () => broker.stderr.includes('connections from 192.0.2.2') || undefined);
+    await until('the rejection is logged', () => broker.stderr.includes('connections from 192.0.2.2') || undefined);
     expect((await curl(onBridge, 'http://host.docker.internal:9092')).code).toBe(NO_CONNECTION);
   });
 
@@ -296,7 +296,7 @@ describe.skipIf(isMissing(...NETWORK_PROGRAMS))('--containers', { timeout: 300_0
     await untilAnswer(onBridge, / 200$/, ...login, '-d', '{}', `${variables['OTTLA_CONTAINER_URL']}/ottla/v1/clear`);
   });
 
-  test('exec refuses the option when OTTLA_USE names another Kafka', async () => {
+  test('exec rejects the option when OTTLA_USE names another Kafka', async () => {
     const env = { OTTLA_USE: 'localhost:9092' };
     const { code, stderr } = await host.run([...OTTLA, 'exec', '--containers', '--', 'true'], { env });
     expect(stderr).toContain('--containers needs an ottla broker');

@@ -291,13 +291,13 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data directory', ()
     expect((await ours.stop()).code).toBe(0);
   }, 300_000);
 
-  test('ottla and Apache Kafka refuse a directory that the other one is using', async () => {
+  test('ottla and Apache Kafka reject a directory that the other one is using', async () => {
     const directory = newDirectory();
     const dataDir = join(directory, 'data');
     const apache = await startApacheKafka(directory);
-    const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir]);
-    expect(refused.stderr).toContain('Failed to acquire lock on file .lock');
-    expect(refused.code).toBe(1);
+    const rejected = await ottla('ottla', ['serve', '--port', '0', '--data-dir', dataDir]);
+    expect(rejected.stderr).toContain('Failed to acquire lock on file .lock');
+    expect(rejected.code).toBe(1);
     await apache.process.stop('SIGKILL');
 
     const ours = await serve([], { dataDir });

@@ -162,7 +162,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     240_000,
   );
 
-  test('a name that belongs to somebody else is refused', async () => {
+  test('a name that belongs to somebody else is rejected', async () => {
     const broker = await guest({ topics: ['mine'] });
     const collision = /the topic foreign exists in the Kafka of OTTLA_USE/;
     await expect(startBroker({ topics: ['foreign'] })).rejects.toThrow(collision);

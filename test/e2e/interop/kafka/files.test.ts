@@ -118,7 +118,7 @@ describe.skipIf(isMissing('java'))('compared with Java', () => {
   test('properties files in ISO 8859-1 are read alike', () => {
     // Only lines without a meaning have an empty name. Java also makes one of a lone backslash in the last line.
     const plain = (outcome: Outcome | undefined) =>
-      outcome && 'value' in outcome ? { ...(outcome.value as object), '': '' } : 'refused';
+      outcome && 'value' in outcome ? { ...(outcome.value as object), '': '' } : 'rejected';
     FILES.forEach((bytes, i) => {
       const ours = outcomeOf(() =>
         Object.fromEntries(decodeProperties(bytes, 'f', { warn: (text) => expect.unreachable(text) })),
@@ -163,8 +163,8 @@ describe.skipIf(isMissing('java'))('compared with Java', () => {
         parsePlan(text, []).flatMap(({ group, topic, partition, offset }) => [group, topic, partition, offset]),
       );
       const theirs = java.get('rows')?.[i];
-      // A row with several mistakes may be refused for any of them.
-      expect('error' in ours ? 'refused' : ours, text).toEqual(theirs && 'error' in theirs ? 'refused' : theirs);
+      // A row with several mistakes may be rejected for any of them.
+      expect('error' in ours ? 'rejected' : ours, text).toEqual(theirs && 'error' in theirs ? 'rejected' : theirs);
     });
   });
 });

@@ -74,7 +74,7 @@ const kcatSettings = (user: string): Properties => ({
   'ssl.ca.location': file('ca.pem'),
 });
 
-/** Before 2.6.1, librdkafka repeats its nonce in SCRAM, which Apache Kafka 4 refuses. Such a kcat takes all but the mechanism from the file. */
+/** Before 2.6.1, librdkafka repeats its nonce in SCRAM, which Apache Kafka 4 rejects. Such a kcat takes all but the mechanism from the file. */
 async function readWithKcat(topic: string, count: number): Promise<string> {
   const [, version = ''] = /librdkafka (\S+)/.exec((await run('kcat', ['-V'])).stdout) ?? [];
   const mechanism = version.localeCompare('2.6.1', 'en', { numeric: true }) < 0 ? ['-X', 'sasl.mechanisms=PLAIN'] : [];

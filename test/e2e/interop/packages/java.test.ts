@@ -266,7 +266,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     );
   });
 
-  test('refuses a list that is too large for the heap, and gives the largest one that it allows', async () => {
+  test('rejects a list that is too large for the heap, and gives the largest one that it allows', async () => {
     expect(await succeed('java', main('-Xmx32m').with(-1, 'example.SmallHeap'))).toMatch(
       /^MESSAGE_TOO_LARGE large is too large for one list: .*eachRecord.*\n400\n$/,
     );

@@ -5,7 +5,7 @@
 //   --tool-command JSON    the words for the short-lived tools, if --command is too slow for twenty calls
 //   --package PATH         the package's directory, if the project cannot import 'ottla' (a global installation)
 //   --skip STEP            leaves a step out; repeatable
-//   --refused STEP=REGEXP  the step must fail with a matching message; repeatable
+//   --rejected STEP=REGEXP the step must fail with a matching message; repeatable
 //
 // The steps are broker, cluster, library and tls. Each prints one JSON line: { step, outcome, stderr }. `stderr` has what the
 // step's commands wrote there. The exit code is 0 when all steps ended as expected.
@@ -27,7 +27,7 @@ const { values: options } = parseArgs({
     'tool-command': { type: 'string' },
     package: { type: 'string' },
     skip: { type: 'string', multiple: true, default: [] },
-    refused: { type: 'string', multiple: true, default: [] },
+    rejected: { type: 'string', multiple: true, default: [] },
   },
 });
 
@@ -221,15 +221,15 @@ function tls() {
 }
 
 const steps = { broker, cluster, library, tls };
-const refusals = new Map(options.refused.map((text) => [text.split('=')[0], text.slice(text.indexOf('=') + 1)]));
-for (const name of [...options.skip, ...refusals.keys()]) assert.ok(name in steps, `there is no step named ${name}`);
+const rejections = new Map(options.rejected.map((text) => [text.split('=')[0], text.slice(text.indexOf('=') + 1)]));
+for (const name of [...options.skip, ...rejections.keys()]) assert.ok(name in steps, `there is no step named ${name}`);
 try {
   for (const [step, run] of Object.entries(steps)) {
     if (options.skip.includes(step)) continue;
     stderrOfStep = '';
-    const refusal = refusals.get(step);
-    await (refusal === undefined ? run() : assert.rejects(run, new RegExp(refusal)));
-    console.log(JSON.stringify({ step, outcome: refusal === undefined ? 'done' : 'refused', stderr: stderrOfStep }));
+    const rejection = rejections.get(step);
+    await (rejection === undefined ? run() : assert.rejects(run, new RegExp(rejection)));
+    console.log(JSON.stringify({ step, outcome: rejection === undefined ? 'done' : 'rejected', stderr: stderrOfStep }));
   }
 } finally {
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });

@@ -1,4 +1,4 @@
-/** Goal: `npm run release` refuses before its work what could not be published, and deletes nothing that it has not made. */
+/** Goal: `npm run release` rejects before its work what could not be published, and deletes nothing that it has not made. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -19,7 +19,7 @@ function cloneWith(changes: Record<string, [from: string | RegExp, to: string]> 
   return clone;
 }
 
-async function refusal(
+async function rejection(
   clone: string,
   args: readonly string[] = [],
   variables: NodeJS.ProcessEnv = {},
@@ -44,17 +44,17 @@ test.each([
   ['package.json', `"${VERSION}"`, '"1.0.0-rc.1"', 'must be three numbers, such as 1.2.3, but is 1.0.0-rc.1'],
   ['package-lock.json', /(?<="node_modules\/snappy": \{\s+"version": ")/, '9', 'README.md says how to renew them'],
 ])('another version in %s is rejected: %s becomes %s', async (path, from, to, message) => {
-  expect(await refusal(cloneWith({ [path]: [from, to] }))).toContain(`${message}\n`);
+  expect(await rejection(cloneWith({ [path]: [from, to] }))).toContain(`${message}\n`);
 });
 
 test("a tag of another version, as the workflow's or the commit's, is rejected", async () => {
   const clone = cloneWith();
   const message = `release: the tag is v0.0.9, but package.json needs the tag v${VERSION}\n`;
-  expect(await refusal(clone, [], { GITHUB_REF_TYPE: 'tag', GITHUB_REF_NAME: 'v0.0.9' })).toBe(message);
+  expect(await rejection(clone, [], { GITHUB_REF_TYPE: 'tag', GITHUB_REF_NAME: 'v0.0.9' })).toBe(message);
   const git = ['git', '-c', 'user.name=tests', '-c', 'user.email=', '-c', 'commit.gpgsign=false'];
   for (const args of [['init'], ['commit', '--allow-empty', '-m', 'empty'], ['tag', 'other'], ['tag', 'v0.0.9']])
     await succeed([...git, ...args], { cwd: clone });
-  expect(await refusal(clone)).toBe(message);
+  expect(await rejection(clone)).toBe(message);
 });
 
 test.each([
@@ -71,11 +71,11 @@ test.each([
     /^release: mvn cannot be run; the build needs a JDK 17 or newer, Maven and npm in PATH\n$/,
   ],
 ])('the arguments %j with the variables %j are rejected', async (args, env, message) => {
-  expect(await refusal(cloneWith(), args, env)).toMatch(message);
+  expect(await rejection(cloneWith(), args, env)).toMatch(message);
 });
 
 test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign is rejected, and not shown', async () => {
-  const message = await refusal(cloneWith(), [], { RELEASE_GPG_KEY: 'hunter2', RELEASE_GPG_PASSPHRASE: 'hunter3' });
+  const message = await rejection(cloneWith(), [], { RELEASE_GPG_KEY: 'hunter2', RELEASE_GPG_PASSPHRASE: 'hunter3' });
   expect(message).toMatch(/^release: RELEASE_GPG_KEY and RELEASE_GPG_PASSPHRASE cannot sign: .*no valid OpenPGP data/s);
   expect(message).not.toContain('hunter');
 });

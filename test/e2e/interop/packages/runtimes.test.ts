@@ -55,7 +55,7 @@ test.each([
   ['ottla', 'serve'],
   ['ottla', '--version'],
   ['kafka-topics.sh', '--list'],
-])('Node 18 refuses %s %s', async (command, argument) => {
+])('Node 18 rejects %s %s', async (command, argument) => {
   const words = [await program('node18'), `node_modules/.bin/${command}`, argument];
   const stderr = expect.stringMatching(`^${TOO_OLD.source}\n$`);
   expect(await runAsUser(words, { cwd: project })).toEqual({ stdout: '', stderr, code: 1 });

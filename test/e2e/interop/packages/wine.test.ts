@@ -77,12 +77,12 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     expect(leftovers()).toEqual([]);
   });
 
-  test('a broker refuses Orders beside orders, and kafka-server-stop stops it cleanly', async () => {
+  test('a broker rejects Orders beside orders, and kafka-server-stop stops it cleanly', async () => {
     const broker = wine.ottla(['serve', '--port', '0', '--data-dir', 'one', '--topic', 'orders', '--output', 'json']);
     await printedBy(broker);
     expect(await ottla(['ready', '--wait', '60s', '--topic', 'orders'])).toMatch(/is ready/);
-    const refused = await wine.ottla(['topics', '--create', '--topic', 'Orders']).ended;
-    expect([refused.code, refused.stdout + refused.stderr]).toEqual([1, expect.stringMatching(/Orders.*orders/)]);
+    const rejected = await wine.ottla(['topics', '--create', '--topic', 'Orders']).ended;
+    expect([rejected.code, rejected.stdout + rejected.stderr]).toEqual([1, expect.stringMatching(/Orders.*orders/)]);
     expect(await ottla(['kafka-server-stop'])).toBe('');
     await outputOf(broker);
     expect([hasStoppedCleanly('one'), leftovers()]).toEqual([true, []]);
@@ -96,14 +96,14 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       const port = ${await freePort()};
       const other = createServer((socket) => socket.destroy()).listen(port, '0.0.0.0');
       await once(other, 'listening');
-      const refusal = await startBroker({ port }).then((broker) => broker.close(), (error) => error.message);
+      const rejection = await startBroker({ port }).then((broker) => broker.close(), (error) => error.message);
       await once(other.close(), 'close');
       await (await startBroker({ port })).close();
-      console.log(refusal);`;
+      console.log(rejection);`;
     expect(await outputOf(script('port.mjs', program))).toMatch(/the port is in use/);
   });
 
-  test('the name of a device is refused, and the longest name works although its path has over 260 characters', async () => {
+  test('the name of a device is rejected, and the longest name works although its path has over 260 characters', async () => {
     const program = `
       import { startBroker } from 'ottla';
       const device = await startBroker({ topics: ['nul.events'] }).catch((error) => error.message);
@@ -126,8 +126,8 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     test('says that it cannot pause, is not stopped through a copy of its notes, and stops cleanly', async () => {
       await start();
       for (const verb of ['pause', 'resume']) {
-        const refused = await wine.ottla(['cluster', verb, '1', ...inDirectory]).ended;
-        expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(NO_PAUSE) });
+        const rejected = await wine.ottla(['cluster', verb, '1', ...inDirectory]).ended;
+        expect(rejected).toMatchObject({ code: 1, stderr: expect.stringMatching(NO_PAUSE) });
       }
       expect(readFileSync(pathOf('node.log'), 'utf8')).not.toMatch(/paused|resumed/);
       for (const name of ['../cluster.json', 'process.json', 'server.properties', 'data/.lock']) {
@@ -287,7 +287,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       expect(leftovers()).toEqual([]);
     });
 
-    test('refuses a line break for a batch file, where it would start another command', async () => {
+    test('rejects a line break for a batch file, where it would start another command', async () => {
       const { code, stdout, stderr } = await wine.ottla(['exec', '--', 'my tool', 'a\necho b']).ended;
       expect([code, stdout, stderr]).toEqual([126, '', expect.stringMatching(/my tool cannot be run: .*line breaks/)]);
     });

@@ -106,7 +106,7 @@ describe.skipIf(isMissing('bash', 'timeout'))('the steps of CI', () => {
     expect(lines.slice(-4).join('\n')).toMatch(/^== the slowest .*\n +\d+ s {2}sample.test.js\n== sample took .*CPU/);
   });
 
-  test('an unknown part is refused before any work, with the names of all parts', async () => {
+  test('an unknown part is rejected before any work, with the names of all parts', async () => {
     const { code, stdout, stderr } = await run(join(repository, '.ci/run'), ['interop']);
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(/the parts are: test in-process lint strict-disk processes .*\bkafka\b.*\n$/);

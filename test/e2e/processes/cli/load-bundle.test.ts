@@ -286,7 +286,7 @@ describe('cached compiled code', () => {
     expect(existsSync(join(directory, 'gone'))).toBe(false);
   });
 
-  test('is not needed on a disk that refuses every change', async () => {
+  test('is not needed on a disk that rejects every change', async () => {
     writeBundle('6 * 7');
     expect(await runBundle('--read-only')).toEqual({ stdout: '42\n', stderr: '', code: 0 });
     expect(caches()).toEqual([]);

@@ -109,7 +109,7 @@ test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_
     await broker.stop('SIGKILL');
     const former = ALL_LOGINS.filter((user) => !logins.includes(user));
     const wrong = [
-      ...only(outcomes, former).filter((outcome) => !outcome.endsWith('is refused')),
+      ...only(outcomes, former).filter((outcome) => !outcome.endsWith('is rejected')),
       ...only(outcomes, logins).filter((outcome) => !outcome.endsWith('gets in')),
     ];
     expect(wrong, `round ${round} with ${logins}: ${broker.stderr}`).toEqual([]);
@@ -117,7 +117,7 @@ test(`one broker never accepts former credentials, seed ${SEED}`, { timeout: 60_
   expect(Math.min(ends.killed, ends.ready)).toBeGreaterThan(0);
 });
 
-test('a cluster: a dropped user and an old password get in nowhere, and the new password is never refused', {
+test('a cluster: a dropped user and an old password get in nowhere, and the new password is never rejected', {
   timeout: 240_000,
 }, async () => {
   const verb = (...args: string[]) =>
@@ -153,7 +153,7 @@ test('a cluster: a dropped user and an old password get in nowhere, and the new 
     );
     const second = await verb('start', '--detach', ...userOptions(['carol:two']));
     expect({ former: await former(), present: await present() }).toEqual({
-      former: ['bob:one is refused', 'carol:one is refused'],
+      former: ['bob:one is rejected', 'carol:one is rejected'],
       present: ['carol:two gets in'],
     });
     expect(second.stdout).toContain('cluster of 3 brokers ready');

@@ -41,7 +41,7 @@ test(
   async () => {
     const { findings, answered, prepared } = await new Campaign(target, SEED).run(FRAMES);
     expect(findings.join('\n\n')).toBe('');
-    // If the broker refused nearly all requests at once, the test would find nothing.
+    // If the broker rejected nearly all requests at once, the test would find nothing.
     expect(answered).toBeGreaterThan(FRAMES / 2);
     for (const [kind, count] of Object.entries(prepared)) expect(count, kind).toBeGreaterThan(0);
   },

@@ -40,13 +40,13 @@ test('each node changes schemas and topics, whichever node leads', { timeout: 18
     stream.destroy();
     expect((await http(`https://${second}/_/connections`, { user: 'eve', ca })).status).toBe(403);
     expect((await http(`https://${second}/metrics`, { user: 'eve', ca })).status).toBe(403);
-    const refusals = await until('the first page tells of the refusal on the second broker', async () => {
+    const rejections = await until('the first web UI reports the rejection on the second broker', async () => {
       const { findings }: Diagnosis = JSON.parse((await http(`https://${first}/_/doctor`, { user: 'admin', ca })).text);
       const found = findings.filter(({ rule }) => rule === 'not-allowed').map(({ sentence }) => sentence);
       return found.some((sentence) => sentence.includes('/metrics')) ? found : undefined;
     });
-    // Both brokers have refused the schemas.
-    expect(refusals.filter((sentence) => sentence.includes('_schemas'))).toHaveLength(1);
+    // Both brokers have rejected the schemas.
+    expect(rejections.filter((sentence) => sentence.includes('_schemas'))).toHaveLength(1);
   } finally {
     await cluster.close();
   }

@@ -1,6 +1,6 @@
 /**
  * Goal: only one broker can use a data directory, even if brokers run in different containers, where process ids do not help.
- * A refused broker changes no file. A killed broker does not block the next one.
+ * A rejected broker changes no file. A killed broker does not block the next one.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -71,32 +71,32 @@ describe('a data directory that is in use', () => {
     ['container, seen from the machine', CONTAINER, []],
     ['machine, seen from a container', [], CONTAINER],
     ['container, seen from another one', CONTAINER, CONTAINER],
-  ])('by a %s is refused until that broker is killed', async (_, first, second) => {
+  ])('by a %s is rejected until that broker is killed', async (_, first, second) => {
     if ([...first, ...second].length > 0 && !hasContainers) return;
     const dataDir = newDirectory();
     const broker = await start(first, dataDir);
-    const refused = await run(...command(second, dataDir));
-    expect(refused.stderr).toMatch(/^ottla serve: Failed to acquire lock on file \.lock in .* \(process \d+/);
-    expect(refused.code).toBe(1);
+    const rejected = await run(...command(second, dataDir));
+    expect(rejected.stderr).toMatch(/^ottla serve: Failed to acquire lock on file \.lock in .* \(process \d+/);
+    expect(rejected.code).toBe(1);
 
     // The system releases the lock of a killed process.
     await broker.stop('SIGKILL');
     await start(second, dataDir);
   });
 
-  test('is refused even if its lock file was removed', async () => {
+  test('is rejected even if its lock file was removed', async () => {
     const dataDir = newDirectory();
     const broker = await start([], dataDir);
     unlinkSync(join(dataDir, '.lock'));
-    const refused = await run(...command([], dataDir));
+    const rejected = await run(...command([], dataDir));
     // On Windows the name of a removed file may stay while the file is open.
     const why = /^ottla serve: Failed to acquire lock .* \(its \.lock was removed, but it still runs\)/;
-    expect(refused.stderr).toMatch(IS_WINDOWS ? /^ottla serve: .*\.lock/ : why);
-    expect(refused.code).toBe(1);
+    expect(rejected.stderr).toMatch(IS_WINDOWS ? /^ottla serve: .*\.lock/ : why);
+    expect(rejected.code).toBe(1);
     expect(broker.exit).toBeUndefined();
   });
 
-  test('is not changed by a refused broker, not even its metadata log', async () => {
+  test('is not changed by a rejected broker, not even its metadata log', async () => {
     const dataDir = newDirectory();
     await (await start([], dataDir)).stop('SIGKILL');
     const lock = nodeFileSystem.lock(join(dataDir, '.lock'));
@@ -107,7 +107,7 @@ describe('a data directory that is in use', () => {
   });
 
   // Apache Kafka with the roles broker and controller writes to the metadata log for a moment before it takes the lock.
-  test('keeps its topics when a refused Apache Kafka has written to the metadata log', async () => {
+  test('keeps its topics when a rejected Apache Kafka has written to the metadata log', async () => {
     const dataDir = newDirectory();
     const broker = await start([], dataDir);
     const topics = async (running: BackgroundProcess, ...args: string[]): Promise<string> => {

@@ -32,11 +32,11 @@ describe('ottla cluster in the directory of a project', () => {
     expectSource();
   });
 
-  test('the cluster.json of another program is refused', async () => {
+  test('the cluster.json of another program is rejected', async () => {
     writeFileSync(join(project, 'cluster.json'), '{ "name": "mine" }');
     for (const verb of [['purge', '--yes'], ['start'], ['status']]) {
-      const refused = await inProject('cluster', ...verb, '--data-dir', '.');
-      expect([refused.code, refused.stderr]).toEqual([
+      const rejected = await inProject('cluster', ...verb, '--data-dir', '.');
+      expect([rejected.code, rejected.stderr]).toEqual([
         1,
         `ottla cluster: ${join(project, 'cluster.json')} is not ottla's; use another --data-dir\n`,
       ]);
@@ -62,8 +62,8 @@ describe('ottla cluster in the directory of a project', () => {
     expect((await inProject('cluster', 'stop', '--data-dir', '.')).code).toBe(0);
     const dataDir = join(project, 'node-1/data');
     const broker = await startBroker({ dataDir });
-    const refused = await inProject('cluster', 'purge', '--yes', '--data-dir', '.');
-    expect(refused.stderr).toMatch(
+    const rejected = await inProject('cluster', 'purge', '--yes', '--data-dir', '.');
+    expect(rejected.stderr).toMatch(
       /^ottla cluster: the data of node 1 cannot be removed: .* is in use by process \d+\n$/,
     );
     expect(existsSync(join(dataDir, 'meta.properties'))).toBe(true);

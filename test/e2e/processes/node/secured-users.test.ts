@@ -1,4 +1,4 @@
-/** Goal: a replaced password stays replaced, a login goes only to its own broker, and the broker says whom it refuses. */
+/** Goal: a replaced password stays replaced, a login goes only to its own broker, and the broker says whom it rejects. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -178,7 +178,7 @@ test.skipIf(process.platform === 'win32')('--user makes a new directory private,
   expect(statSync(directory).mode).toBe(mode);
 });
 
-test('each refusal is logged once without --verbose, and made-up names do not flood the log', async () => {
+test('each rejection is logged once without --verbose, and made-up names do not flood the log', async () => {
   const broker = await served([...USERS, '--acls']);
   const sasl = { mechanism: 'plain', username: 'billing', password: 'old' } as const;
   const admin = createKafka(broker.bootstrap, { sasl, retry: { retries: 0 } }).admin();

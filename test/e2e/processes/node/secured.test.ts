@@ -72,8 +72,8 @@ test('the ready lines of serve give access, and a later start without users is w
   expect(broker.stdout + broker.stderr).not.toContain('hunter2');
   if (!IS_WINDOWS) expect(readableFilesWith('hunter2')).toEqual([]);
 
-  const refused = await ottla('ottla', ['serve', '--port', '0', '--data-dir', directory]);
-  expect(refused).toMatchObject({
+  const rejected = await ottla('ottla', ['serve', '--port', '0', '--data-dir', directory]);
+  expect(rejected).toMatchObject({
     code: 1,
     stdout: '',
     stderr: expect.stringContaining('Add --user alice --tls --acls, or --no-users'),
@@ -118,7 +118,7 @@ test.each([
   [['serve', '--usr=alice:hunter2'], 'unknown option --usr.'],
   [['--user=alice:hunter2', 'serve'], 'unknown option --user.'],
   [['cluster', 'start', '--user', 'alice', 'hunter2'], '--user applies to the whole cluster'],
-])('%j is refused without its password', async (args, text) => {
+])('%j is rejected without its password', async (args, text) => {
   const { code, stderr } = await ottla('ottla', [...args, '--data-dir', directory]);
   expect([code, stderr.includes('hunter2')]).toEqual([1, false]);
   expect(stderr).toContain(text);

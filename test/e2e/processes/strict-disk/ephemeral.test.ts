@@ -41,7 +41,7 @@ test.each(['SIGTERM', 'SIGUSR2'] as const)('serve --ephemeral, then %s, leaves n
   expect(remains()).toEqual([]);
 });
 
-test('the nodes of `ottla exec --brokers 3` are on the strict disk, and refuse a name that it cannot keep apart', async () => {
+test('the nodes of `ottla exec --brokers 3` are on the strict disk, and reject a name that it cannot keep apart', async () => {
   const { env, remains } = strictDisk();
   const create = [process.execPath, join(repository, 'bin/kafka-topics'), '--create', '--topic', 'Orders'];
   const { code, stdout } = await ottla('ottla', ['exec', '--brokers', '3', '--topic', 'orders', '--', ...create], {

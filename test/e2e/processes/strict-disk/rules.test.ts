@@ -1,4 +1,4 @@
-/** Goal: each rule of the strict disk refuses what Linux allows, also in a child process, and a swallowed error is recorded. */
+/** Goal: each rule of the strict disk rejects what Linux allows, also in a child process, and a swallowed error is recorded. */
 import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

@@ -59,26 +59,26 @@ test('the rules of acls are in force when the start resolves', async () => {
 });
 
 /** Lets bob ask for a topic that he may not see, and log in with a wrong password. */
-async function getRefused({ clientOptions }: SuiteHelpers): Promise<void> {
+async function getRejected({ clientOptions }: SuiteHelpers): Promise<void> {
   const { kafkajs, properties } = clientOptions('bob');
   const producer = createKafka(kafkajs, { clientId: 'shop' }).producer();
   await producer.connect();
   await expect(producer.send({ topic: 'audit', messages: [{ value: 'x' }] })).rejects.toThrow(/authoriz/);
   await producer.disconnect();
-  expect(await visibleTopics({ ...properties, ...saslProperties('bob', 'wrong') })).toBe('refused');
+  expect(await visibleTopics({ ...properties, ...saslProperties('bob', 'wrong') })).toBe('rejected');
 }
 
-async function expectRefusalsIn(wait: Promise<unknown>): Promise<void> {
+async function expectRejectionsIn(wait: Promise<unknown>): Promise<void> {
   const error = await wait.catch(String);
   expect(error).toMatch(/lient "shop" .* "User:bob" may not DESCRIBE topic "audit"/);
   expect(error).toMatch(/lient .* password/);
 }
 
-test('a wait that fails names the clients that were refused since clear', async () => {
+test('a wait that fails names the clients that were rejected since clear', async () => {
   const broker = await started({ users: { alice: 'a', bob: 'b' }, acls: [] });
-  await getRefused(broker);
-  await expectRefusalsIn(broker.waitForRecords('audit', 1, { timeoutMs: 0 }));
-  await expectRefusalsIn(broker.waitForGroup('shop', { timeoutMs: 0 }));
+  await getRejected(broker);
+  await expectRejectionsIn(broker.waitForRecords('audit', 1, { timeoutMs: 0 }));
+  await expectRejectionsIn(broker.waitForGroup('shop', { timeoutMs: 0 }));
   await broker.clear();
   await expect(broker.waitForGroup('shop', { timeoutMs: 0 })).rejects.toThrow(/after 0 ms$/);
 });
@@ -157,7 +157,7 @@ test.each<[object, string]>([
   [{ users: { alice: '' } }, 'the password of alice is empty'],
   [{ users: { 'ottla-node': 'hunter2' } }, 'is reserved'],
   [{ tls: true, config: { 'ssl.keystore.location': '/mine.pem' } }, '--tls sets ssl.keystore.location itself'],
-])('%j is refused without its password', async (options, text) => {
+])('%j is rejected without its password', async (options, text) => {
   const error = await startBroker(options).catch(String);
   expect(error).toContain(text);
   expect(error).not.toContain('hunter2');
@@ -176,8 +176,8 @@ test('the ready-made broker of a test runner is protected, too', async () => {
   expect(properties['security.protocol']).toBe('SASL_SSL');
   expect(await visibleTopics(properties)).toEqual(['orders']);
   expect(readFileSync(process.env['OTTLA_COMMAND_CONFIG'] ?? '', 'utf8')).toContain('"alice"');
-  await getRefused(suite.broker);
-  await expectRefusalsIn(suite.broker.waitForGroup('shop', { timeoutMs: 0 }));
+  await getRejected(suite.broker);
+  await expectRejectionsIn(suite.broker.waitForGroup('shop', { timeoutMs: 0 }));
 });
 
 test('a protected cluster replicates, and its controllers ask for authentication, too', {
@@ -193,10 +193,10 @@ test('a protected cluster replicates, and its controllers ask for authentication
     expect(await visibleTopics({ ...properties, 'bootstrap.servers': address })).toEqual(['orders']);
   expect(await visibleTopics(cluster.clientOptions('bob').properties)).toEqual([]);
   expect(await cluster.records('orders')).toMatchObject([{ value: 'one' }]);
-  await getRefused(cluster);
+  await getRejected(cluster);
   // A busy machine may be too slow for the first diagnosis, which loads the doctor.
   await expect.poll(() => cluster.refusals()).toContainEqual(expect.stringContaining('password'));
-  await expectRefusalsIn(cluster.waitForGroup('shop', { timeoutMs: 0 }));
+  await expectRejectionsIn(cluster.waitForGroup('shop', { timeoutMs: 0 }));
   const atController = { ...properties, 'bootstrap.servers': cluster.controllerBootstrapServers };
   expect(await mechanismsOf(atController, 'alice', 'wrong')).toEqual([]);
 });

@@ -9,7 +9,7 @@ export async function commands(machine: Machine): Promise<void> {
   await compose(machine);
 }
 
-/** Only 0.2.0 refuses options after a compose verb, and an action of `ottla topics` with one dash. */
+/** Only 0.2.0 rejects options after a compose verb, and an action of `ottla topics` with one dash. */
 const lacksOldForms = ({ build }: Machine): boolean => build.name === '0.2.0';
 
 async function tools(machine: Machine): Promise<void> {

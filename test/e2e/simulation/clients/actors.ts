@@ -189,7 +189,7 @@ export class Producer {
     else if (FATAL.has(errorName) && isFirst && oracle.isShortLived(topicId, this.partition)) sent.isDone = true;
     else if (FATAL.has(errorName) && isFirst) {
       throw new Error(
-        `producer ${this.name}: the batch at sequence ${sent.baseSequence} was refused with ${errorName}`,
+        `producer ${this.name}: the batch at sequence ${sent.baseSequence} was rejected with ${errorName}`,
       );
     } else {
       cluster.trace(`${this.name} ${sent.baseSequence}: ${errorName}`);

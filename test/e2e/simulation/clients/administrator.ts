@@ -59,7 +59,7 @@ const SHORT_LIVED_CONFIGS: readonly (readonly Config[])[] = [
 ];
 const MIN_VOTERS = 2;
 /** The errors for a request to delete records that are not committed, or that are in a topic that is only compacted. */
-const REFUSALS: ReadonlySet<string> = new Set(['OFFSET_OUT_OF_RANGE', 'POLICY_VIOLATION']);
+const REJECTIONS: ReadonlySet<string> = new Set(['OFFSET_OUT_OF_RANGE', 'POLICY_VIOLATION']);
 
 interface Config {
   readonly name: string;
@@ -280,7 +280,7 @@ export class Administrator {
     try {
       partition.deleteRecords(offset);
     } catch (error) {
-      if (error instanceof KafkaError && REFUSALS.has(error.errorName)) return true;
+      if (error instanceof KafkaError && REJECTIONS.has(error.errorName)) return true;
       throw error;
     }
     throw new Error(`${partition} deleted records before ${offset}, but its high watermark is ${highWatermark}`);

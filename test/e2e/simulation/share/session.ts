@@ -132,7 +132,7 @@ export class ShareSession {
 
   #reset(errorCode: number | undefined): false {
     this.#trace(`loses its session: ${errorCode === undefined ? 'no answer' : errorNameOf(errorCode)}`);
-    if (errorCode === ErrorCode.INVALID_REQUEST) throw new Error('a request was refused with INVALID_REQUEST');
+    if (errorCode === ErrorCode.INVALID_REQUEST) throw new Error('a request was rejected with INVALID_REQUEST');
     this.#unsureUntilMs = this.#client.clock.monotonicMs() + LOST_FETCH_MS;
     this.#epoch = 0;
     this.#held.clear();

@@ -36,7 +36,7 @@ export const NO_TRANSACTION_COUNTS = {
   hiddenRecords: 0,
   /** Fetched offsets that a transaction had committed. */
   transactionalOffsets: 0,
-  /** The number of times OffsetFetch was refused because of an open transaction. */
+  /** The number of times OffsetFetch was rejected because of an open transaction. */
   unstableOffsets: 0,
 };
 

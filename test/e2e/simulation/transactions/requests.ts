@@ -158,7 +158,7 @@ export class TransactionRequests {
       const errorName = result === undefined ? 'no answer' : errorNameOf(result.errorCode);
       client.cluster.trace(`${client.name} ${what}: ${errorName}`);
       if (errorName === 'NONE') return result;
-      if (WRONG_ERRORS.has(errorName)) throw new Error(`${what} was refused with ${errorName}`);
+      if (WRONG_ERRORS.has(errorName)) throw new Error(`${what} was rejected with ${errorName}`);
       if (FINAL_ERRORS.has(errorName)) break;
       this.hasLostRequest ||= result === undefined;
       if (errorName === 'CONCURRENT_TRANSACTIONS') await client.sleep(CONCURRENT_RETRY_MS * (i + 1));

@@ -198,7 +198,7 @@ describe('an invalid schema', () => {
       /Can't redefine: F/,
     ],
     ['a type with the name of a primitive', { type: 'record', name: 'int', fields: [] }, /named after primitives/],
-  ])('with %s is refused', (_name, schema, message) => {
+  ])('with %s is rejected', (_name, schema, message) => {
     expect(() => parse(schema).validate?.('strict')).toThrow(InvalidSchemaError);
     expect(() => parse(schema).validate?.('strict')).toThrow(message);
   });
@@ -208,7 +208,7 @@ describe('an invalid schema', () => {
     ['a chain of names', () => JSON.stringify(recordChain(5_000))],
     ['defaults that use defaults', () => JSON.stringify({ type: 'record', name: 'Top', fields: doublingRecords(60) })],
     ['too much text', () => `"${'x'.repeat(2_000_000)}"`],
-  ])('with %s is refused before it takes much time or the whole stack', (_name, makeText) => {
+  ])('with %s is rejected before it takes much time or the whole stack', (_name, makeText) => {
     expect(() => parse(makeText()).validate?.('strict')).toThrow(InvalidSchemaError);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Goal: JSON schemas are accepted or refused as by Confluent's registry, keep their text, and find the schemas that they refer to
+ * Goal: JSON schemas are accepted or rejected as by Confluent's registry, keep their text, and find the schemas that they refer to
  * without the network.
  */
 import { describe, expect, test } from 'vitest';
@@ -94,7 +94,7 @@ describe('an invalid schema', () => {
       /"http:\/\/localhost:1\/x.json" is not among the references \(none\)/,
     ],
     ['very deep nesting', `${'{"not":'.repeat(100_000)}true${'}'.repeat(100_000)}`, /more than 500 levels/],
-  ])('with %s is refused', (_name, schema, message) => {
+  ])('with %s is rejected', (_name, schema, message) => {
     expect(() => parse(schema)).toThrow(InvalidSchemaError);
     expect(() => parse(schema)).toThrow(message);
   });

@@ -134,7 +134,7 @@ const HOSTILE: readonly { readonly problem: string; readonly payload: Buffer }[]
   { problem: '"A.a" has another type in the message than in the schema', payload: Buffer.from([0, 0x08, 1]) },
 ];
 
-test.each(HOSTILE)('refused: $problem', ({ problem, payload }) => {
+test.each(HOSTILE)('rejected: $problem', ({ problem, payload }) => {
   const schema = protobufFormat.parse('syntax = "proto3"; message A { A a = 1; }', []);
   expect(() => schema.toJson(payload)).toThrow(problem);
 });

@@ -245,7 +245,7 @@ describe('a schema is printed as by Confluent', () => {
   });
 });
 
-const REFUSALS: readonly { readonly text: string; readonly message: string }[] = [
+const REJECTIONS: readonly { readonly text: string; readonly message: string }[] = [
   { text: `${PROTO3}\nmessage {`, message: 'line 2, column 9: expected the name of a message, found "{"' },
   {
     text: `${PROTO3}\nmessage A {\n  string a = 1`,
@@ -282,7 +282,7 @@ const REFUSALS: readonly { readonly text: string; readonly message: string }[] =
   },
 ];
 
-test.each(REFUSALS)('refused: $message', ({ text, message }) => {
+test.each(REJECTIONS)('rejected: $message', ({ text, message }) => {
   expect(() => protobufFormat.parse(text, []).validate?.('default')).toThrow(InvalidSchemaError);
   expect(() => protobufFormat.parse(text, []).validate?.('default')).toThrow(message);
 });

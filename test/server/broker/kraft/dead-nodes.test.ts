@@ -1,4 +1,4 @@
-/** Goal: only refusals of all loopback listeners end a broker's session, and probes are few and short. */
+/** Goal: only refused connections at all loopback listeners end a broker's session, and probes are few and short. */
 import { PassThrough } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { lenienciesOf } from '../../../../src/common/configs/leniencies.ts';

@@ -97,7 +97,7 @@ describe('frames that are received into shared memory', () => {
   test.each([
     ['above the limit', '00000065'],
     ['negative', 'ffffffff'],
-  ])('a size %s is refused before the frame arrives, also when the size arrives byte by byte', (_name, hex) => {
+  ])('a size %s is rejected before the frame arrives, also when the size arrives byte by byte', (_name, hex) => {
     for (const length of [4, 1]) {
       const reader = new FrameReader(100, new NetworkBufferPool(), () => {});
       expect(() => receive(reader, Buffer.from(hex, 'hex'), () => length)).toThrow(

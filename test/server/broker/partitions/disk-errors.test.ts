@@ -9,12 +9,12 @@ test('one message is logged per half minute', () => {
   const said: string[] = [];
   const logger = { info: () => {}, warn: () => {}, error: (message: string) => void said.push(message) };
   const errors = new DiskErrorLog(clock, logger);
-  errors.report('records for a-0 are refused', new Error('ENOSPC'));
-  errors.report('records for a-1 are refused', new Error('ENOSPC'));
+  errors.report('records for a-0 are rejected', new Error('ENOSPC'));
+  errors.report('records for a-1 are rejected', new Error('ENOSPC'));
   clock.advance(29_999);
-  errors.report('records for a-2 are refused', new Error('ENOSPC'));
-  expect(said).toEqual(['records for a-0 are refused']);
+  errors.report('records for a-2 are rejected', new Error('ENOSPC'));
+  expect(said).toEqual(['records for a-0 are rejected']);
   clock.advance(1);
-  errors.report('records for a-3 are refused', new Error('ENOSPC'));
+  errors.report('records for a-3 are rejected', new Error('ENOSPC'));
   expect(said).toHaveLength(2);
 });

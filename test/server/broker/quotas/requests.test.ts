@@ -154,7 +154,7 @@ describe('controller_mutation_rate', () => {
   test.each([
     ['in the same process', false],
     ['on another node', true],
-  ])('refuses new versions and slows old ones down, with the controller %s', async (_, isApart) => {
+  ])('rejects new versions and slows old ones down, with the controller %s', async (_, isApart) => {
     const { client, admin, setQuotas, isWaiting, advance } = await start(WINDOWS, isApart);
     await setQuotas(USER, { controller_mutation_rate: 1 });
     const app = () => client('app');
@@ -163,9 +163,9 @@ describe('controller_mutation_rate', () => {
       throttleTimeMs: 2000,
       topics: [ErrorCode.TOPIC_ALREADY_EXISTS, 0, THROTTLING_QUOTA_EXCEEDED].map((errorCode) => ({ errorCode })),
     });
-    const refused = [{ errorCode: THROTTLING_QUOTA_EXCEEDED }];
-    expect(await (await app()).createPartitions(3, 'a', 7)).toMatchObject({ throttleTimeMs: 2000, results: refused });
-    expect(await (await app()).delete(5, 'a')).toMatchObject({ throttleTimeMs: 2000, responses: refused });
+    const rejected = [{ errorCode: THROTTLING_QUOTA_EXCEEDED }];
+    expect(await (await app()).createPartitions(3, 'a', 7)).toMatchObject({ throttleTimeMs: 2000, results: rejected });
+    expect(await (await app()).delete(5, 'a')).toMatchObject({ throttleTimeMs: 2000, responses: rejected });
     const done = [{ errorCode: 0 }];
     expect(await (await app()).create(5, { b: 1 })).toMatchObject({ throttleTimeMs: 3000, topics: done });
     expect(await (await app()).createPartitions(2, 'a', 8)).toMatchObject({ throttleTimeMs: 5000, results: done });

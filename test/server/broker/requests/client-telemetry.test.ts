@@ -101,7 +101,7 @@ test('only matching clients are asked for metrics, and they learn about a change
   expect(shop.push(metric('a', 1))).toBe('UNKNOWN_SUBSCRIPTION_ID');
 });
 
-test('broken metrics, too many fields and too much content are refused', () => {
+test('broken metrics, too many fields and too much content are rejected', () => {
   const { client } = setUp();
   const good = metric('a', 1);
   for (let length = 1; length < good.length; length++)

@@ -31,7 +31,7 @@ test.each([
   expect(mayManageTokens(principal, securityProtocol)).toBe(isAllowed);
 });
 
-test('a broker forwards the requests of a user, and refuses those from a plaintext listener itself', async () => {
+test('a broker forwards the requests of a user, and rejects those from a plaintext listener itself', async () => {
   const calm = { ...SECURED_CONFIGS, 'broker.session.timeout.ms': '30000' };
   const nodes = await startAll([
     { id: 1, roles: 'controller', properties: calm },

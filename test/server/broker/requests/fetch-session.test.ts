@@ -94,7 +94,7 @@ describe('a session', () => {
     expect(respond(good, answers(good)).sent).toEqual([0]);
   });
 
-  test('refuses an unknown session id, a wrong epoch and a change from topic names to topic ids', () => {
+  test('rejects an unknown session id, a wrong epoch and a change from topic names to topic ids', () => {
     const { cache, context } = setUp();
     expect(context(asking(77, 1, 't', [])).error).toBe('FETCH_SESSION_ID_NOT_FOUND');
     const full = context(asking(0, 0, 't', [0]));

@@ -26,7 +26,7 @@ function ledger() {
   let connectionCount = 0;
   const connect = (): ConnectionInfo => inProcessConnection(`connection-${connectionCount++}`, clock, 'PLAINTEXT');
   const first = connect();
-  const refuse = (api: string, error: ErrorName, more: Partial<Rejection> = {}, connection = first): void => {
+  const reject = (api: string, error: ErrorName, more: Partial<Rejection> = {}, connection = first): void => {
     const nothing = { group: null, transactionalId: null, instanceId: null, reason: null, circumstance: null };
     counter.add(
       { api, error, clientId: 'billing', topic: 'orders', partitions: [0], isDenial: false, ...nothing, ...more },
@@ -42,7 +42,7 @@ function ledger() {
       step();
     }
   };
-  return { clock, counter, first, connect, refuse, succeed, open, repeat };
+  return { clock, counter, first, connect, reject, succeed, open, repeat };
 }
 
 /** A response for each field that is named like an error code, with an error only there. */
@@ -75,8 +75,8 @@ test('each error field of each response in each version is noticed and found', (
 test('each error code that lasts is a finding with the client, the thing, its name and its meaning', () => {
   const neverFound = (Object.keys(ErrorCode) as ErrorName[]).filter((error) => {
     if (error === 'NONE') return false;
-    const { clock, refuse, open, repeat } = ledger();
-    repeat(340, () => refuse('Fetch', error));
+    const { clock, reject, open, repeat } = ledger();
+    repeat(340, () => reject('Fetch', error));
     const [found, ...others] = open();
     if (found === undefined) return true;
     const { sentence, evidence } = describeRejection(found, clock.nowMs(), terminal);
@@ -96,15 +96,15 @@ test('each error code that lasts is a finding with the client, the thing, its na
 });
 
 test('a passing error is normal between successes, but not while only another partition succeeds', () => {
-  const { first, clock, refuse, succeed, open, repeat } = ledger();
-  const refuseAndSucceed = (partition: number) => () => {
+  const { first, clock, reject, succeed, open, repeat } = ledger();
+  const rejectAndSucceed = (partition: number) => () => {
     succeed('Produce', first, partition);
-    refuse('Produce', 'NOT_LEADER_OR_FOLLOWER');
+    reject('Produce', 'NOT_LEADER_OR_FOLLOWER');
   };
-  repeat(100, refuseAndSucceed(0));
-  repeat(20, refuseAndSucceed(1));
+  repeat(100, rejectAndSucceed(0));
+  repeat(20, rejectAndSucceed(1));
   expect(open()).toEqual([]);
-  repeat(20, refuseAndSucceed(1));
+  repeat(20, rejectAndSucceed(1));
   expect(open()).toMatchObject([{ category: 'lasts' }]);
   // The client has found the leader on another broker.
   clock.advance(11_000);
@@ -119,41 +119,41 @@ const MOVE_ERRORS = [
 ] as const;
 
 test.each(MOVE_ERRORS)('%s with %s does not add up over separate incidents', (api, error) => {
-  const { clock, refuse, open } = ledger();
+  const { clock, reject, open } = ledger();
   // The retries succeed on another broker.
   for (const pauseMs of [0, 45_000, 22_000, 15_000, 15_000]) {
     clock.advance(pauseMs);
-    for (let inFlight = 0; inFlight < 5; inFlight++) refuse(api, error);
+    for (let inFlight = 0; inFlight < 5; inFlight++) reject(api, error);
     expect(open()).toEqual([]);
   }
 });
 
 test.each(MOVE_ERRORS)('%s with %s is expected while leaders keep moving', (api, error) => {
-  const { counter, refuse, open, repeat } = ledger();
+  const { counter, reject, open, repeat } = ledger();
   for (let move = 0; move < 10; move++) {
     counter.leaderChanged();
-    repeat(5, () => refuse(api, error));
+    repeat(5, () => reject(api, error));
   }
   expect(open()).toEqual([]);
-  repeat(30, () => refuse(api, error));
+  repeat(30, () => reject(api, error));
   expect(open()).toMatchObject([{ category: 'lasts' }]);
 });
 
 test('a client that backs off exponentially at the wrong broker is a finding', () => {
-  const { clock, refuse, open } = ledger();
+  const { clock, reject, open } = ledger();
   for (const backoffMs of [0, 300, 600, 1200, 2400, 4800, 9600, 19_200, 30_000]) {
     clock.advance(backoffMs);
-    refuse('EndTxn', 'NOT_COORDINATOR');
+    reject('EndTxn', 'NOT_COORDINATOR');
   }
   expect(open()).toMatchObject([{ category: 'lasts' }]);
 });
 
 test('a rejection ends with the success of its client or of a successor, and a lost record stays', () => {
-  const { clock, first, connect, refuse, succeed, open } = ledger();
+  const { clock, first, connect, reject, succeed, open } = ledger();
   const namesake = connect();
   clock.advance(1000);
-  refuse('OffsetCommit', 'OFFSET_METADATA_TOO_LARGE');
-  refuse('Produce', 'MESSAGE_TOO_LARGE');
+  reject('OffsetCommit', 'OFFSET_METADATA_TOO_LARGE');
+  reject('Produce', 'MESSAGE_TOO_LARGE');
   succeed('Produce');
   first.closedMs = clock.nowMs();
   succeed('OffsetCommit', namesake);
@@ -163,13 +163,13 @@ test('a rejection ends with the success of its client or of a successor, and a l
 });
 
 test("a person's wrong command is normal, and that of a program is not", () => {
-  const { clock, connect, refuse, open } = ledger();
+  const { clock, connect, reject, open } = ledger();
   const command = connect();
-  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-1' }, command);
-  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'dead-admin' }, command);
+  reject('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-1' }, command);
+  reject('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'dead-admin' }, command);
   command.closedMs = clock.nowMs();
-  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-2' });
-  refuse('CreateTopics', 'INVALID_CONFIG', { circumstance: 'dry-run' });
+  reject('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-2' });
+  reject('CreateTopics', 'INVALID_CONFIG', { circumstance: 'dry-run' });
   clock.advance(6000);
   expect(open()).toMatchObject(
     ['dead-admin', 'adminclient-2'].map((clientId) => ({ clientId, category: 'failed-change' })),
@@ -179,17 +179,17 @@ test("a person's wrong command is normal, and that of a program is not", () => {
 test('one fenced producer is a restart on any number of brokers, and a second one is a finding', () => {
   const [left, right] = [ledger(), ledger()];
   const open = () => unexpectedRejections([...left.counter.all(), ...right.counter.all()], left.clock.nowMs());
-  for (const { refuse } of [left, right]) refuse('Produce', 'INVALID_PRODUCER_EPOCH', { transactionalId: 'tx' });
-  left.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null });
+  for (const { reject } of [left, right]) reject('Produce', 'INVALID_PRODUCER_EPOCH', { transactionalId: 'tx' });
+  left.reject('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null });
   expect(open()).toEqual([]);
-  right.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null, clientId: 'other' }, right.connect());
+  right.reject('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null, clientId: 'other' }, right.connect());
   expect(open()).toMatchObject([{ category: 'repeated-fencing', count: 4 }]);
 });
 
 test('rejections that find no room are counted, and normal work takes no room from findings', () => {
-  const { clock, counter, refuse, open } = ledger();
-  for (let n = 0; n < 3000; n++) refuse('JoinGroup', 'MEMBER_ID_REQUIRED', { group: `group-${n}` });
-  for (let n = 0; n < 3000; n++) refuse('Produce', 'INVALID_RECORD', { clientId: `${n}${'x'.repeat(1000)}` });
+  const { clock, counter, reject, open } = ledger();
+  for (let n = 0; n < 3000; n++) reject('JoinGroup', 'MEMBER_ID_REQUIRED', { group: `group-${n}` });
+  for (let n = 0; n < 3000; n++) reject('Produce', 'INVALID_RECORD', { clientId: `${n}${'x'.repeat(1000)}` });
   expect(counter.all()).toHaveLength(2002);
   expect(open().reduce((sum, { count }) => sum + count, 0)).toBe(3000);
   const overflow = open().flatMap((it) => (it.host === '' ? describeRejection(it, clock.nowMs(), terminal) : []));
@@ -209,8 +209,8 @@ test('problems of clients that find no room are counted', () => {
 });
 
 test.each([2, 3, 4, 8, 10, 16])('a late success is seen when a client takes %i topics in turns', (topicCount) => {
-  const { counter, refuse } = ledger();
-  refuse('Produce', 'NOT_ENOUGH_REPLICAS');
+  const { counter, reject } = ledger();
+  reject('Produce', 'NOT_ENOUGH_REPLICAS');
   const searched = Array.from({ length: 2000 }, (_, i) => i).filter(() => counter.awaitsSuccess('Produce', 'billing'));
   expect(new Set(searched.filter((i) => i >= 100).map((i) => i % topicCount)).size).toBe(topicCount);
   expect(searched.length).toBeLessThan(100);

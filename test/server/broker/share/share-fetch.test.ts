@@ -123,7 +123,7 @@ describe('limits', () => {
     expect(acquiredText(await a.fetch())).toBe('0-1#1');
   });
 
-  test('a session beyond the limit is refused until another one ends', async () => {
+  test('a session beyond the limit is rejected until another one ends', async () => {
     const { a, b } = await start({}, { 'group.share.max.share.sessions': '1', 'group.share.max.size': '1' });
     await a.fetch({ maxWaitMs: 0 });
     expect((await b.fetch({ maxWaitMs: 0 })).errorCode).toBe(ErrorCode.SHARE_SESSION_LIMIT_REACHED);

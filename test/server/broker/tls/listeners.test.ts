@@ -1,4 +1,4 @@
-/** Goal: a TLS listener serves whom its configs let in, knows users by their certificates, and says why it refuses others. */
+/** Goal: a TLS listener serves whom its configs let in, knows users by their certificates, and says why it rejects others. */
 import { once } from 'node:events';
 import { createServer, get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';

@@ -213,25 +213,25 @@ test('offset commits and fetches need the current member epoch', () => {
   expect(fetch(null, -1)?.errorCode).toBe(0);
 });
 
-test('invalid requests are refused with the texts of Kafka', () => {
+test('invalid requests are rejected with the texts of Kafka', () => {
   const harness = new GroupHarness().load();
-  const refusal = (body: object, version = 1) => {
+  const rejection = (body: object, version = 1) => {
     const { errorCode, errorMessage } = harness
       .consumerHeartbeat(version, { groupId: 'group', memberId: 'm', ...body })
       .now();
     return [errorCode, errorMessage];
   };
   const invalid = ErrorCode.INVALID_REQUEST;
-  expect(refusal({ memberId: '' })).toEqual([invalid, "MemberId can't be empty."]);
-  expect(refusal({ groupId: '' })).toEqual([invalid, "GroupId can't be empty."]);
-  expect(refusal({ memberEpoch: 0 })).toEqual([invalid, 'RebalanceTimeoutMs must be provided in first request.']);
-  expect(refusal({ memberEpoch: 0, rebalanceTimeoutMs: 1 })).toEqual([
+  expect(rejection({ memberId: '' })).toEqual([invalid, "MemberId can't be empty."]);
+  expect(rejection({ groupId: '' })).toEqual([invalid, "GroupId can't be empty."]);
+  expect(rejection({ memberEpoch: 0 })).toEqual([invalid, 'RebalanceTimeoutMs must be provided in first request.']);
+  expect(rejection({ memberEpoch: 0, rebalanceTimeoutMs: 1 })).toEqual([
     invalid,
     'TopicPartitions must be empty when (re-)joining.',
   ]);
-  expect(refusal({ memberEpoch: -2 })).toEqual([invalid, "InstanceId can't be null."]);
-  expect(refusal({ memberEpoch: -3 })).toEqual([invalid, 'MemberEpoch is invalid.']);
-  expect(refusal({ memberEpoch: 5 })).toEqual([ErrorCode.GROUP_ID_NOT_FOUND, 'Consumer group group not found.']);
+  expect(rejection({ memberEpoch: -2 })).toEqual([invalid, "InstanceId can't be null."]);
+  expect(rejection({ memberEpoch: -3 })).toEqual([invalid, 'MemberEpoch is invalid.']);
+  expect(rejection({ memberEpoch: 5 })).toEqual([ErrorCode.GROUP_ID_NOT_FOUND, 'Consumer group group not found.']);
 });
 
 test('after a restart the group has the same state, also in the middle of a rebalance', () => {

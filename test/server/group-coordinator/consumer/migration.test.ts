@@ -144,7 +144,7 @@ describe('upgrade', () => {
   });
 
   test.each(['disabled', 'downgrade'])(
-    'policy %s refuses the upgrade with GROUP_ID_NOT_FOUND, as Kafka does',
+    'policy %s rejects the upgrade with GROUP_ID_NOT_FOUND, as Kafka does',
     (name) => {
       const harness = new GroupHarness(policy(name)).load();
       classicGroup(harness, assignment([0, 1, 2, 3]));
@@ -263,7 +263,7 @@ describe('a member of the classic protocol in a consumer group', () => {
     expect(harness.join(9, request).now().errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
   });
 
-  test('is refused with a wrong generation, protocol or member id', () => {
+  test('is rejected with a wrong generation, protocol or member id', () => {
     const { harness, old, consumer } = mixed();
     const { memberId, generationId } = old;
     const beat = (change: object) =>

@@ -37,7 +37,7 @@ test('new topics are found, but topics are searched at most every ten seconds', 
   expect(a.partitions).toEqual(['payments-0', 'payments-1', 'payouts-0']);
 });
 
-test('an invalid pattern is refused', () => {
+test('an invalid pattern is rejected', () => {
   const harness = new GroupHarness().load();
   const bad = new Consumer(harness, 'b', { regex: '(' });
   expect(bad.beat()).toBe(ErrorCode.INVALID_REGULAR_EXPRESSION);
@@ -56,7 +56,7 @@ test.each([
   ],
   ['with a parenthesis in a class', `(${'a'.repeat(900)}[)]b){9}`, ErrorCode.INVALID_REGULAR_EXPRESSION],
   ['for ids and dates', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\\.\\d{4}-\\d{2}-\\d{2}', 0],
-])('a pattern that takes too long to compile is refused, any other is accepted: %s', (_what, regex, expected) => {
+])('a pattern that takes too long to compile is rejected, any other is accepted: %s', (_what, regex, expected) => {
   const harness = new GroupHarness().load();
   expect(new Consumer(harness, 'a', { regex }).beat()).toBe(expected);
 });

@@ -102,7 +102,7 @@ test("a loaded group goes on in its epoch, and its sessions end after the group'
   expect(kinds.filter((kind) => kind !== 'other').join(' ')).toBe('joined rebalance rebalance assigned expired empty');
 });
 
-test('a full group refuses new members', () => {
+test('a full group rejects new members', () => {
   const { harness } = withMember(new GroupHarness({ share: { ...defaultMembershipConfig, maxSize: 1 } }).load());
   expect(new Member(harness, 'b').beat().errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED);
 });

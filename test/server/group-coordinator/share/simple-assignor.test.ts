@@ -71,6 +71,6 @@ test('a member loses a topic that it has left, and one that is deleted', () => {
   expect(names(assign(range(2), [2], before, () => [0, 1])).join(' ')).toBe('0-0 0-1');
 });
 
-test('an assignor that needs a JVM is refused', () => {
+test('an assignor that needs a JVM is rejected', () => {
   expect(() => validateShareAssignors(['com.example.Mine'])).toThrow('can only name simple');
 });

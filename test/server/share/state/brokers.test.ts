@@ -84,7 +84,7 @@ test('a pruned and compressed log has the whole state after a restart', async ()
   expect(await (await queue.member('b')).acquire()).toMatch(/^1-1#\d 4-4#\d$/);
 });
 
-test('share groups are refused while share.version is 0', async () => {
+test('share groups are rejected while share.version is 0', async () => {
   const { bootstrapServers } = await start();
   await sendUntilSuccess(bootstrapServers, [
     57,

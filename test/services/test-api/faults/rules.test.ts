@@ -48,14 +48,14 @@ describe('errors', () => {
   });
 
   test('a topic that is failed before is not created, by the controller or by a request for metadata', async () => {
-    await fault({ topic: 'refused', error: 'POLICY_VIOLATION' });
+    await fault({ topic: 'rejected', error: 'POLICY_VIOLATION' });
     const connection = await connect();
-    const topics = ['refused', 'made'].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }));
+    const topics = ['rejected', 'made'].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }));
     const created = await connection.send(createTopicsRequest, createTopicsResponse, 7, { topics, timeoutMs: 60_000 });
-    expect(created.topics.map(({ name, errorCode }) => `${name} ${errorCode}`)).toEqual(['made 0', 'refused 44']);
-    const metadata = await connection.send(metadataRequest, metadataResponse, 12, { topics: [{ name: 'refused' }] });
-    expect(metadata).toMatchObject({ brokers: [{}], topics: [{ name: 'refused', errorCode: 44 }] });
-    await expect(shared.broker.records('refused')).rejects.toMatchObject({ errorName: 'UNKNOWN_TOPIC_OR_PARTITION' });
+    expect(created.topics.map(({ name, errorCode }) => `${name} ${errorCode}`)).toEqual(['made 0', 'rejected 44']);
+    const metadata = await connection.send(metadataRequest, metadataResponse, 12, { topics: [{ name: 'rejected' }] });
+    expect(metadata).toMatchObject({ brokers: [{}], topics: [{ name: 'rejected', errorCode: 44 }] });
+    await expect(shared.broker.records('rejected')).rejects.toMatchObject({ errorName: 'UNKNOWN_TOPIC_OR_PARTITION' });
   });
 
   test('a fetch session is hit for a partition that only earlier requests have named, and stays sound', async () => {
@@ -231,7 +231,7 @@ describe('the choice', () => {
     [{ chance: 50 }, 'chance must be a number above 0 and at most 1'],
     [{ times: 0 }, 'times must be a whole number, 1 or more'],
     [{ delay: 5 }, 'did you mean delayMs?'],
-  ])('%j is refused', async (rule, message) => {
+  ])('%j is rejected', async (rule, message) => {
     await expect(fault(rule)).rejects.toThrow(message);
     expect(await shared.broker.faults()).toEqual([]);
   });
@@ -251,7 +251,7 @@ test('the list, the log, the doctor and a failed wait name a rule', async () => 
   expect(warnings.slice(-2)).toEqual([`fault ${id} is added: it ${description}`, `fault ${id} is removed`]);
 });
 
-test('fail refuses whole requests, and a second one for an API replaces the first', async () => {
+test('fail rejects whole requests, and a second one for an API replaces the first', async () => {
   shared.broker.fail('Fetch', 'NOT_LEADER_OR_FOLLOWER', { times: 5 });
   shared.broker.fail('Fetch', 'KAFKA_STORAGE_ERROR');
   const connection = await connect();

@@ -37,7 +37,7 @@ sharedSetup(async () => {
   return () => broker.close();
 });
 
-const refusal = (errorName: string, text: string) => ({ errorName, message: expect.stringContaining(text) });
+const rejection = (errorName: string, text: string) => ({ errorName, message: expect.stringContaining(text) });
 
 /** A member of a consumer group (KIP-848) that takes each assignment at once. */
 function consumer(groupId: string, memberId: string, fields: Body = {}, at = broker) {
@@ -90,15 +90,17 @@ describe('a consumer group', () => {
     const [a, b] = await stablePair('choosing');
     const list = '\n  clientId raw, memberId a\n  clientId raw, memberId b, groupInstanceId second';
     for (const choice of [undefined, { clientId: 'raw' }])
-      await expect(broker.expireMember('choosing', choice)).rejects.toMatchObject(refusal('INVALID_REQUEST', list));
+      await expect(broker.expireMember('choosing', choice)).rejects.toMatchObject(rejection('INVALID_REQUEST', list));
     const nobody = broker.expireMember('choosing', { memberId: 'a', groupInstanceId: 'second' });
-    await expect(nobody).rejects.toMatchObject(refusal('UNKNOWN_MEMBER_ID', list));
+    await expect(nobody).rejects.toMatchObject(rejection('UNKNOWN_MEMBER_ID', list));
     expect(await broker.expireMember('choosing', { groupInstanceId: 'second' })).toMatchObject({ memberId: 'b' });
     expect([await b.beat(), await a.beat()]).toEqual(['UNKNOWN_MEMBER_ID', '0,1']);
-    await expect(broker.expireLocks('choosing')).rejects.toMatchObject(refusal('GROUP_ID_NOT_FOUND', 'consumer group'));
+    await expect(broker.expireLocks('choosing')).rejects.toMatchObject(
+      rejection('GROUP_ID_NOT_FOUND', 'consumer group'),
+    );
     await broker.expireMember('choosing');
-    await expect(broker.rebalance('choosing')).rejects.toMatchObject(refusal('UNKNOWN_MEMBER_ID', 'no members'));
-    await expect(broker.rebalance('none')).rejects.toMatchObject(refusal('GROUP_ID_NOT_FOUND', 'no group none'));
+    await expect(broker.rebalance('choosing')).rejects.toMatchObject(rejection('UNKNOWN_MEMBER_ID', 'no members'));
+    await expect(broker.rebalance('none')).rejects.toMatchObject(rejection('GROUP_ID_NOT_FOUND', 'no group none'));
   });
 });
 
@@ -136,7 +138,7 @@ test('a share group gets a new epoch, loses a member, and gets locked records ag
   expect(await member.acquire()).toBe('0-2#1');
   const expired = { records: 3, partitions: [{ topic: 'jobs', partition: 0, records: 3 }] };
   expect(await broker.expireLocks('jobs')).toEqual(expired);
-  await expect(broker.expireLocks('jobs')).rejects.toMatchObject(refusal('INVALID_RECORD_STATE', 'holds a record'));
+  await expect(broker.expireLocks('jobs')).rejects.toMatchObject(rejection('INVALID_RECORD_STATE', 'holds a record'));
   expect(await member.acquire()).toBe('0-2#2');
   await broker.expireMember('jobs');
   expect(errorNameOf((await beat(memberEpoch + 1)).errorCode)).toBe('UNKNOWN_MEMBER_ID');

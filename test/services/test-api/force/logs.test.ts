@@ -1,4 +1,4 @@
-/** Goal: `compact`, `applyRetention` and `expireTransaction` leave exactly the records that time would leave, or refuse and change nothing. */
+/** Goal: `compact`, `applyRetention` and `expireTransaction` leave exactly the records that time would leave, or fail and change nothing. */
 import { describe, expect, test } from 'vitest';
 import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { type Broker, type RecordToWrite, startBroker } from '../../../../src/index.ts';
@@ -27,7 +27,7 @@ const contentOf = async (topic: string, at = broker): Promise<string> =>
     .sort((a, b) => a.offset - b.offset)
     .map(({ key, value }) => `${key}=${value ?? ''}`)
     .join(' ');
-const refusal = (errorName: string, text: string) => ({ errorName, message: expect.stringContaining(text) });
+const rejection = (errorName: string, text: string) => ({ errorName, message: expect.stringContaining(text) });
 
 function append(name: string, records: Buffer, transactionalId: string | null = null): Promise<void> {
   const topicData = [{ name, partitionData: [{ index: 0, records }] }];
@@ -139,14 +139,14 @@ describe('applyRetention', () => {
 
 test('expireTransaction aborts, frees consumers, and fences the producer', async () => {
   await expect(broker.expireTransaction('nobody')).rejects.toMatchObject(
-    refusal('TRANSACTIONAL_ID_NOT_FOUND', 'nobody'),
+    rejection('TRANSACTIONAL_ID_NOT_FOUND', 'nobody'),
   );
   await broker.createTopic('pay');
   const producer = await openTransaction('pay', 'lost');
   await broker.produce('pay', ['behind']);
   expect(await broker.expireTransaction('pay')).toEqual({ partitions: [{ topic: 'pay', partition: 0 }] });
   expect((await readCommitted(broker.bootstrapServers, 'pay')).values).toEqual(['behind']);
-  await expect(broker.expireTransaction('pay')).rejects.toMatchObject(refusal('INVALID_TXN_STATE', 'CompleteAbort'));
+  await expect(broker.expireTransaction('pay')).rejects.toMatchObject(rejection('INVALID_TXN_STATE', 'CompleteAbort'));
   expect(errorNameOf((await producer.sendEndTxn(true)).errorCode)).toBe('INVALID_TXN_STATE');
 });
 
@@ -175,6 +175,6 @@ test('a call that cannot have its effect names the cause, and changes nothing', 
     [() => broker.moveLeader('plain', 1), 'UNKNOWN_TOPIC_OR_PARTITION', 'only the partition 0'],
   ];
   await RawProducer.start(broker.bootstrapServers, 'alone');
-  for (const [call, errorName, text] of cases) await expect(call()).rejects.toMatchObject(refusal(errorName, text));
+  for (const [call, errorName, text] of cases) await expect(call()).rejects.toMatchObject(rejection(errorName, text));
   for (const topic of ['plain', 'table', 'eternal']) expect(await contentOf(topic)).toBe('a=1 a=2');
 });

@@ -233,7 +233,7 @@ describe('a seed that fails', () => {
   test.each([
     ['a record', lowerLimit, /topics\[1\].records\[0\]: .* \(topic new\)$/],
     ['an offset', joinGroup, /^groups\[1\]: /],
-  ])('is taken back when the broker refuses %s, and the next attempt writes it once', async (_, change, message) => {
+  ])('is taken back when the broker rejects %s, and the next attempt writes it once', async (_, change, message) => {
     const before = await prepare();
     betweenPasses('new', change);
     await expect(broker.seed(SEED)).rejects.toThrow(message);
@@ -256,7 +256,7 @@ describe('a seed that fails', () => {
 });
 
 describe('a reseed that cannot succeed clears nothing', () => {
-  const expectRefusal = async (message: RegExp): Promise<void> => {
+  const expectRejection = async (message: RegExp): Promise<void> => {
     const before = await broker.records('t');
     await expect(broker.clear({ reseed: true, schemas: true })).rejects.toThrow(message);
     expect([before.length, await broker.records('t')]).toEqual([1, before]);
@@ -266,20 +266,20 @@ describe('a reseed that cannot succeed clears nothing', () => {
     await broker.seed({ topics: [{ name: 't', partitions: 3, records: [{ value: 'a', partition: 2 }] }] });
     await broker.deleteTopic('t');
     await broker.seed({ topics: [{ name: 't', partitions: 1, records: ['b'] }] });
-    await expectRefusal(/nothing was cleared: .*received partition 2. This is seed 1 of 2/);
+    await expectRejection(/nothing was cleared: .*received partition 2. This is seed 1 of 2/);
   });
 
   test('when a later seed has an incompatible schema', async () => {
     await broker.seed({ schemas: [{ subject: 's', schema: 'string' }] });
     await broker.clear({ schemas: true });
     await broker.seed({ schemas: [{ subject: 's', schema: 'int' }], topics: [{ name: 't', records: ['b'] }] });
-    await expectRefusal(/nothing was cleared: .*rejects the schema of s.* This is seed 2 of 2/);
+    await expectRejection(/nothing was cleared: .*rejects the schema of s.* This is seed 2 of 2/);
   });
 
   test('when the copy of a file is lost', async () => {
     await broker.seed(withFile('{"value":1}'));
     for (const name of copies()) if (name.endsWith('.records')) rmSync(join(dataDir, name));
-    await expectRefusal(/nothing was cleared: .* is missing or damaged/);
+    await expectRejection(/nothing was cleared: .* is missing or damaged/);
   });
 });
 

@@ -1,4 +1,4 @@
-/** Goal: a seed arrives exactly as it was written, or is refused with its place before anything is written. */
+/** Goal: a seed arrives exactly as it was written, or is rejected with its place before anything is written. */
 import { describe, expect, test } from 'vitest';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';

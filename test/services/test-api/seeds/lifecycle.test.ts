@@ -55,7 +55,7 @@ test('a changed seed adds its new topics, names the changed ones, and is what a 
   expect(await valuesOf(broker, 'orders')).toEqual(['x', 'b', 'c']);
 });
 
-test('an edited seed doubles no record, and is refused where it would mix old and new ones', async () => {
+test('an edited seed doubles no record, and is rejected where it would mix old and new ones', async () => {
   const broker = await started({});
   const path = seedFile(SEED);
   await broker.seed(path);
@@ -133,7 +133,7 @@ topics: [{ name: orders, recordsFile: r.jsonl }]`;
   expect(said).toEqual([]);
 });
 
-test('a directory of 0.3.0 starts with its seed, although that would be refused today', async () => {
+test('a directory of 0.3.0 starts with its seed, although that would be rejected today', async () => {
   const text = '{"topics": [{"name": "orders", "records": [True]}]}';
   const path = join(directoryWith({ 'seed.json': text }), 'seed.json');
   const dataDir = await directoryOf030({ text, path, files: {} });

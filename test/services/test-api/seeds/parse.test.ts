@@ -1,4 +1,4 @@
-/** Goal: the text of a seed is read as its writer meant it, or is refused with the line and the cause. */
+/** Goal: the text of a seed is read as its writer meant it, or is rejected with the line and the cause. */
 
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Composer, Parser } from 'yaml';
@@ -47,7 +47,7 @@ describe('a .json file', () => {
     ['“tea”', /^seed.json:2: .*U\+201C/],
     ['{"value":\u200b1}', /^seed.json:2: .*U\+200B/],
     ['"a" /* open', /^seed.json:\d: it is not valid JSON/],
-  ])('is refused with the line: %j', async (records, message) => {
+  ])('is rejected with the line: %j', async (records, message) => {
     await expect(readJsonFile(withRecords(records))).rejects.toThrow(message);
   });
 
@@ -129,9 +129,9 @@ describe('a message', () => {
     ['topics: [{ "LONG": 1, "LONG": 2 }]', 'is duplicated'],
     ['topics: [!LONG a]', 'the tag'],
   ])('quotes only the start of a value in %s', async (text, words) => {
-    const refusal = parse('kafka.yaml', text.replaceAll('LONG', 'x'.repeat(20_000)));
-    await expect(refusal).rejects.toThrow(words);
-    await expect(refusal).rejects.toThrow(/^.{1,1000}$/);
+    const rejection = parse('kafka.yaml', text.replaceAll('LONG', 'x'.repeat(20_000)));
+    await expect(rejection).rejects.toThrow(words);
+    await expect(rejection).rejects.toThrow(/^.{1,1000}$/);
   });
 
   test.each([

@@ -182,7 +182,7 @@ test('returns and reseeds at the same time write each seed once', async () => {
   expect(await valuesOf(broker, 'prices')).toEqual(['cheap']);
 });
 
-test('wrong arguments are refused, and change nothing', async () => {
+test('wrong arguments are rejected, and change nothing', async () => {
   const broker = await brokerWith({ topics: [{ name: 'orders', records: ['tea'] }] });
   const state = await broker.remember();
   const files = readdirSync(broker.dataDir);

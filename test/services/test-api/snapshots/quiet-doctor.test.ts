@@ -53,7 +53,7 @@ function actionsOf(
     await consumer.run({ eachMessage: async () => {} });
     return consumer;
   };
-  const refusedWrite = async (to: string, value: string) =>
+  const rejectedWrite = async (to: string, value: string) =>
     (await producer({ allowAutoTopicCreation: false })).send({ topic: to, messages: [{ value }] }).catch(() => {});
   const endOfAudit = async (): Promise<number> => Number((await admin.fetchTopicOffsets('audit'))[0]?.high);
   return {
@@ -70,8 +70,8 @@ function actionsOf(
       await admin.deleteTopicRecords({ topic: 'audit', partitions });
     },
     newTopic: () => broker.produce(name('topic'), ['a']),
-    tooLarge: () => refusedWrite(topic(), 'x'.repeat(2_000_000)),
-    missingTopic: () => refusedWrite('odrers', 'a'),
+    tooLarge: () => rejectedWrite(topic(), 'x'.repeat(2_000_000)),
+    missingTopic: () => rejectedWrite('odrers', 'a'),
     rebalance: () => broker.rebalance('billing'),
     expire: () => broker.waitForGroup('billing', LONG_TIMEOUT).then(() => broker.expireMember('billing')),
     fault: () =>

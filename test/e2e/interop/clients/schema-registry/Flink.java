@@ -22,7 +22,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Confluent's Java client and Flink's serializer: registers, writes, reads with a newer schema, and is refused. */
+/** Confluent's Java client and Flink's serializer: registers, writes, reads with a newer schema, and is rejected. */
 public class Flink {
   private static final String TOPIC = "flink";
   private static final String SUBJECT = TOPIC + "-value";
@@ -72,7 +72,7 @@ public class Flink {
     try {
       client.register(SUBJECT, incompatible);
     } catch (RestClientException error) {
-      System.out.println("refused " + error.getStatus());
+      System.out.println("rejected " + error.getStatus());
     }
   }
 }

@@ -137,7 +137,7 @@ def produce(topic: str, lines: str, *options: str) -> list[tuple[Case, bytes, He
 
 
 def read_back(case: Case, payload: bytes, headers: Headers) -> Any:
-    # The deserializers refuse fewer than 6 bytes, even those that their serializers wrote.
+    # The deserializers reject fewer than 6 bytes, even those that their serializers wrote.
     if len(payload) < 6:
         return json.loads(payload) if case.kind == 'json' else payload
     return case.read(payload, SerializationContext('t', case.part, headers))

@@ -1,4 +1,4 @@
-/** @confluentinc/schemaregistry: registers, writes, reads with a newer schema, and is refused; in all three formats. */
+/** @confluentinc/schemaregistry: registers, writes, reads with a newer schema, and is rejected; in all three formats. */
 const { create, createFileRegistry, createMutableRegistry } = require('@bufbuild/protobuf');
 const { FieldDescriptorProto_Type, FileDescriptorProtoSchema } = require('@bufbuild/protobuf/wkt');
 const confluent = require('@confluentinc/schemaregistry');
@@ -32,7 +32,7 @@ async function read(topic, deserializer, count) {
   return values;
 }
 
-async function refusal(subject, schema, schemaType) {
+async function rejection(subject, schema, schemaType) {
   const isCompatible = await registry.testSubjectCompatibility(subject, { schema, schemaType });
   const error = await registry.register(subject, { schema, schemaType }).catch((reason) => reason);
   return `${isCompatible} ${error.status}`;
@@ -48,7 +48,7 @@ async function roundTrip(type, texts, incompatible, Serializer, Deserializer) {
     await send(topic, new Serializer(registry, SerdeType.VALUE, useLatest), value);
   }
   const values = await read(topic, new Deserializer(registry, SerdeType.VALUE, useLatest), 2);
-  console.log(type, JSON.stringify(values), await refusal(`${topic}-value`, incompatible, type));
+  console.log(type, JSON.stringify(values), await rejection(`${topic}-value`, incompatible, type));
 }
 
 /** A Protobuf message, as a compiler would generate it. */
@@ -74,7 +74,7 @@ async function protobuf() {
   const values = await read('confluent-protobuf', deserializer, 2);
   const incompatible = 'syntax = "proto3"; package test; message User { int32 name = 1; }';
   const shown = values.map(({ name, age }) => ({ name, age }));
-  console.log('PROTOBUF', JSON.stringify(shown), await refusal('confluent-protobuf-value', incompatible, 'PROTOBUF'));
+  console.log('PROTOBUF', JSON.stringify(shown), await rejection('confluent-protobuf-value', incompatible, 'PROTOBUF'));
 }
 
 async function main() {

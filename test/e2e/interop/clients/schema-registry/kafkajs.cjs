@@ -1,4 +1,4 @@
-/** @kafkajs/confluent-schema-registry: registers, writes, reads with a newer schema, and is refused; in all three formats. */
+/** @kafkajs/confluent-schema-registry: registers, writes, reads with a newer schema, and is rejected; in all three formats. */
 const { SchemaRegistry, SchemaType } = require('@kafkajs/confluent-schema-registry');
 const { Kafka, logLevel } = require('kafkajs');
 
@@ -30,8 +30,8 @@ async function roundTrip(type, texts, incompatible) {
     consumer.run({ eachMessage });
   });
   await consumer.disconnect();
-  const refused = await registry.register({ type, schema: incompatible }, options).catch((error) => error);
-  console.log(type, JSON.stringify(values), refused.status ?? refused.name ?? 'accepted');
+  const rejected = await registry.register({ type, schema: incompatible }, options).catch((error) => error);
+  console.log(type, JSON.stringify(values), rejected.status ?? rejected.name ?? 'accepted');
 }
 
 async function main() {

@@ -1,4 +1,4 @@
-"""confluent-kafka: registers, writes, reads with a newer schema, and is refused; in all three formats."""
+"""confluent-kafka: registers, writes, reads with a newer schema, and is rejected; in all three formats."""
 import sys
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.schema_registry import Schema, SchemaRegistryClient, header_schema_id_serializer
@@ -29,7 +29,7 @@ def read(topic, deserializer, count):
     consumer.close()
     return values
 
-def refused(subject, text, kind):
+def rejected(subject, text, kind):
     try:
         registry.register_schema(subject, Schema(text, kind))
     except SchemaRegistryError as error:
@@ -41,7 +41,7 @@ V2 = '{"type":"record","name":"User","fields":[{"name":"name","type":"string"},{
 BAD = '{"type":"record","name":"User","fields":[{"name":"name","type":"string"},{"name":"mail","type":"string"}]}'
 send('avro', AvroSerializer(registry, V1), {'name': 'Ada'})
 send('avro', AvroSerializer(registry, V2), {'name': 'Bob', 'age': 40})
-print('avro', read('avro', AvroDeserializer(registry, V2), 2), refused('avro-value', BAD, 'AVRO'))
+print('avro', read('avro', AvroDeserializer(registry, V2), 2), rejected('avro-value', BAD, 'AVRO'))
 
 J1 = '{"title":"User","type":"object","properties":{"name":{"type":"string"}},"additionalProperties":false}'
 J2 = '{"title":"User","type":"object","properties":{"name":{"type":"string"},"age":{"type":"integer"}},"additionalProperties":false}'
@@ -50,7 +50,7 @@ def same(value, context):
     return value
 send('json', JSONSerializer(J1, registry, same), {'name': 'Ada'})
 send('json', JSONSerializer(J2, registry, same), {'name': 'Bob', 'age': 40})
-print('json', read('json', JSONDeserializer(J2, same, registry), 2), refused('json-value', JBAD, 'JSON'))
+print('json', read('json', JSONDeserializer(J2, same, registry), 2), rejected('json-value', JBAD, 'JSON'))
 
 def message(fields):
     file = descriptor_pb2.FileDescriptorProto(name='user.proto', package='test', syntax='proto3')
@@ -67,7 +67,7 @@ send('protobuf', ProtobufSerializer(P1, registry, settings), P1(name='Ada'))
 send('protobuf', ProtobufSerializer(P2, registry, settings), P2(name='Bob', age=40))
 values = read('protobuf', ProtobufDeserializer(P2, settings, registry), 2)
 PBAD = 'syntax = "proto3"; package test; message User { int32 name = 1; }'
-print('protobuf', [(value.name, value.age) for value in values], refused('protobuf-value', PBAD, 'PROTOBUF'))
+print('protobuf', [(value.name, value.age) for value in values], rejected('protobuf-value', PBAD, 'PROTOBUF'))
 print(sorted(registry.get_subjects()), registry.get_versions('avro-value'))
 
 # These records have the GUID of their schema in a header.

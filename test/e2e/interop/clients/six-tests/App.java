@@ -16,7 +16,7 @@ public class App {
     try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
       producer.send(new ProducerRecord<>(topic, value)).get();
       System.out.println("sent");
-    } catch (ExecutionException refused) {
+    } catch (ExecutionException rejected) {
       System.out.println("failed");
     }
   }

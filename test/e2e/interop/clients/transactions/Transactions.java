@@ -32,7 +32,7 @@ public class Transactions {
     try {
       first.commitTransaction();
     } catch (KafkaException error) {
-      System.out.println("refused");
+      System.out.println("rejected");
     }
     begin(second, name, "last");
     second.commitTransaction();

@@ -28,7 +28,7 @@ second = start()
 try:
     first.commit_transaction()
 except KafkaException:
-    print('refused')
+    print('rejected')
 begin(second, 'last')
 second.commit_transaction()
 

@@ -111,7 +111,7 @@ function viewOfOttla({ project, services, activeProfiles }: ComposeFile): unknow
 }
 
 export interface Verdict {
-  /** Undefined when the program has refused the project. */
+  /** Undefined when the program has rejected the project. */
   readonly view: unknown;
   readonly messages: string;
 }

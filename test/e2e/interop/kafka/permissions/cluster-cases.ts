@@ -12,7 +12,7 @@ const timeoutMs = 60_000;
 const listeners = [{ name: 'CONTROLLER', host: 'localhost', port: 1, securityProtocol: 0 }];
 const numbered = (names: string[]) => names.map((name) => ({ name, topic: name, topicId: name, partitions: [0] }));
 
-/** The node itself for a user who must be refused, and an unknown node for the others. */
+/** The node itself for a user who must be rejected, and an unknown node for the others. */
 const nodeIdFor = ({ isPowerless }: Sender): number => (isPowerless ? 1 : 99);
 
 /** A request of the quorum with a high epoch. A wrong cluster id keeps it harmless when the user may send it. */
@@ -105,7 +105,7 @@ export const CLUSTER_CASES: readonly ApiCase[] = [
   },
   {
     apiKey: 50,
-    // In Kafka 4.4, a broker's refusal of `users: null` never arrives.
+    // In Kafka 4.4, a broker's rejection of `users: null` never arrives.
     bodies: () => [{ users: [{ name: 'stranger' }, { name: ALICE }] }, { users: [] }],
     unordered: ['results'],
   },

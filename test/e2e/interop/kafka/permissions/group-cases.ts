@@ -200,7 +200,7 @@ export const GROUP_CASES: readonly ApiCase[] = [
   },
 ];
 
-/** The real producer where the request must be refused; otherwise an unknown one, so that the transaction stays open. */
+/** The real producer where the request must be rejected; otherwise an unknown one, so that the transaction stays open. */
 function producerOf({ side, user }: Sender, transactionalId: string): Body {
   const mayWrite = user === 'alice' && /^(WRITE|UNSEEN)/.test(transactionalId);
   return { transactionalId, ...(mayWrite ? UNKNOWN_PRODUCER : side.producers.get(transactionalId)) };

@@ -78,16 +78,16 @@ const envelopes: Script = async (side, note) => {
 
 const automaticTopics: Script = async (side, note) => {
   await side.createAcls([allow('may-CREATE', 'DESCRIBE', 'TOPIC', 'auto-')]);
-  const refused = ['CREATE-auto', 'DESCRIBE-auto', 'WRITE-auto', 'UNSEEN-auto', 'NONE-auto'];
+  const rejected = ['CREATE-auto', 'DESCRIBE-auto', 'WRITE-auto', 'UNSEEN-auto', 'NONE-auto'];
   for (const [user, name] of [
     [ALICE, 'ALL-auto'],
     ['may-CREATE', 'auto-topic'],
   ] as const) {
-    note(`${user} asks`, await side.ask(user, metadataOf(refused, true)), { unordered: ['topics'] });
+    note(`${user} asks`, await side.ask(user, metadataOf(rejected, true)), { unordered: ['topics'] });
     note(`${user} asks for a new topic`, await side.ask(user, metadataOf([name], true)));
     await side.askUntil(user, metadataOf([name]));
   }
-  note('the refused topics', await side.ask(ADMIN, metadataOf(refused)), { unordered: ['topics'] });
+  note('the refused topics', await side.ask(ADMIN, metadataOf(rejected)), { unordered: ['topics'] });
 };
 
 const producers: Script = async (side, note) => {
@@ -212,8 +212,8 @@ const internalTopicsOfStreams: Script = async (side, note) => {
   note('with CREATE on one of two', await side.ask(ALICE, start('DESCRIBE-half', 'READ-half')));
   note('with CREATE', await side.ask(ALICE, start('ALL-app', 'READ-other-app')));
   await side.askUntil(ALICE, metadataOf(topicsOf('ALL-app')));
-  const refused = metadataOf([...topicsOf('DESCRIBE-app'), ...topicsOf('DESCRIBE-half')]);
-  note('the refused topics', await side.ask(ADMIN, refused), { unordered: ['topics'] });
+  const rejected = metadataOf([...topicsOf('DESCRIBE-app'), ...topicsOf('DESCRIBE-half')]);
+  note('the refused topics', await side.ask(ADMIN, rejected), { unordered: ['topics'] });
 
   await side.createAcls([deny(ALICE, 'DESCRIBE', 'TOPIC', 'ALL-app-counts-changelog')]);
   note('an internal topic is hidden', await side.ask(ALICE, [89, 1, { groupIds: ['READ-other-app'] }]));

@@ -98,7 +98,7 @@ function configResources(): Body[] {
 // No resource appears twice: a broker of Kafka 4.4 never answers such an AlterConfigs request.
 function alterConfigsBodies({ listener }: Sender): Body[] {
   const bad = [
-    // Only for brokers: a controller of Kafka stores this value unchecked, and one of ottla refuses it.
+    // Only for brokers: a controller of Kafka stores this value unchecked, and one of ottla rejects it.
     { resourceType: 4, resourceName: '1', configs: [{ name: 'log.cleaner.threads', value: 'many' }] },
     { resourceType: 2, resourceName: 'NONE-topic', configs: [{ name: 'retention.ms', value: 'long' }] },
     { resourceType: 2, resourceName: 'READ-topic', configs: [{ name: 'retention.ms', value: null }] },

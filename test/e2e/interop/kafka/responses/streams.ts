@@ -196,7 +196,7 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
       stateChangelogTopics: [{ name: `${RUN}-wide`, replicationFactor: 3 }],
     });
     const join: RawRequest = [88, 1, talk.thread('a', {}, topology).request()];
-    await until('the refusal is known', async () =>
+    await until('the rejection is known', async () =>
       JSON.stringify(await sendRawRequest(talk.bootstrap, join)).includes('failed'),
     );
     await talk.send(...join);

@@ -78,7 +78,7 @@ const everyVersion: Script = async (producer, name, note) => {
       producer,
     };
     if (version >= 3)
-      for (const sender of [fenced, senders.stranger]) note(`refused init v${version}`, await sender.init(version));
+      for (const sender of [fenced, senders.stranger]) note(`rejected init v${version}`, await sender.init(version));
     for (const [who, sender] of Object.entries(senders)) {
       const what = `of ${who} in round ${version}`;
       note(`early write ${what}`, await sender.write(name, 'early', { version: 7 + version }));
@@ -162,8 +162,8 @@ const offsets: Script = async (producer, name, note) => {
     await commit('unknown group', { groupId: `${name}-none`, generationIdOrMemberEpoch: 1 });
     await commit('no topics', { topics: [] });
     await commit('unknown topic', { topics: [{ name: 'none', topicId: 'kEkOrYngTSyEGigPJ1IRkg', partitions }] });
-    const refused = [{ partitionIndex: 9 }, { partitionIndex: 1, committedMetadata: 'x'.repeat(5000) }];
-    await commit('some partitions', { topics: [{ name, topicId, partitions: [...partitions, ...refused] }] });
+    const rejected = [{ partitionIndex: 9 }, { partitionIndex: 1, committedMetadata: 'x'.repeat(5000) }];
+    await commit('some partitions', { topics: [{ name, topicId, partitions: [...partitions, ...rejected] }] });
     for (const [groupId, epoch] of [
       [classic, generationId],
       [consumer, memberEpoch],

@@ -45,7 +45,7 @@ public class Changes {
     public static void main(String[] args) throws Exception {
         Properties settings = new Properties();
         try (var reader = Files.newBufferedReader(Path.of(args[0]))) { settings.load(reader); }
-        // A change of a missing topic is refused at once, in place of being tried again for a minute.
+        // A change of a missing topic is rejected at once, in place of being tried again for a minute.
         settings.put("retries", "3");
         settings.put("retry.backoff.ms", "10");
         try (Admin admin = Admin.create(settings)) {
@@ -87,7 +87,7 @@ public class Changes {
             try {
                 changes.get(kind).start().get();
                 counts.merge(kind, 1, Integer::sum);
-            } catch (ExecutionException refused) {
+            } catch (ExecutionException rejected) {
                 // The change does not fit the present state.
             }
         }

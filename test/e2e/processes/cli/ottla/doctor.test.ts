@@ -169,11 +169,11 @@ describe('no broker answers: exit code 2, and the reason', () => {
   test('a port that says nothing is not said to need authentication, but one that hangs up is', async () => {
     const silent = await listen(createServer((socket) => socket.on('error', () => {})));
     const closing = await listen(createServer((socket) => socket.on('error', () => {}).on('data', () => socket.end())));
-    const [frozen, refusing] = await Promise.all([run(silent, [], { clock }), run(closing, [], { clock })]);
+    const [frozen, rejecting] = await Promise.all([run(silent, [], { clock }), run(closing, [], { clock })]);
     expect(frozen.code).toBe(2);
     expect(frozen.stdout).toContain(`${silent} accepts connections and then says nothing.`);
     expect(frozen.stdout).not.toContain('authentication');
-    expect(refusing.stdout).toContain('authentication');
+    expect(rejecting.stdout).toContain('authentication');
   });
 
   test('an HTTP server, and a host that does not exist', async () => {

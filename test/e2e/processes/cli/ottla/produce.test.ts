@@ -30,7 +30,7 @@ describe.skipIf(process.platform === 'win32')('ottla produce', () => {
   const shell = (topic: string, rest: string) =>
     run('bash', ['-c', `"$@" ${rest}`, 'bash', process.execPath, ...argv(topic)], { cwd });
 
-  test('sends every line of a large file, and refuses a directory', async () => {
+  test('sends every line of a large file, and rejects a directory', async () => {
     const lines = Array.from({ length: 3000 }, (_, index) => String(index).padEnd(1000, '.'));
     writeFileSync(join(cwd, 'lines.txt'), lines.join('\n'));
     mkdirSync(join(cwd, 'subdir'));

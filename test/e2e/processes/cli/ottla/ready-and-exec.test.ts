@@ -104,7 +104,7 @@ describe('exec', () => {
     expect(ours()).toEqual([]);
   });
 
-  test.skipIf(IS_WINDOWS)('lets the doctor see the clients that were refused, but not an earlier doctor', async () => {
+  test.skipIf(IS_WINDOWS)('lets the doctor see the clients that were rejected, but not an earlier doctor', async () => {
     const script = `sed 's/"alice"/"bob"/' $OTTLA_COMMAND_CONFIG > $TMPDIR/bob.properties
       ${inner} doctor --command-config /dev/null > /dev/null
       ${inner} topics --create --topic made --command-config $TMPDIR/bob.properties; ${inner} doctor --output json`;

@@ -116,7 +116,7 @@ describe('messages for people', () => {
     expect(broker.stderr).toMatch(/\nottla: the broker has stopped\n$/);
   });
 
-  test('--verbose logs connections, new topics, rebalances and refused requests', async () => {
+  test('--verbose logs connections, new topics, rebalances and rejected requests', async () => {
     const broker = start(['--port', '0', '--ephemeral', '--verbose']);
     const [, address = ''] = await broker.untilPrinted(/ready on (\S+)/);
     const server = ['--bootstrap-server', address];
@@ -141,7 +141,7 @@ describe('messages for people', () => {
     expect(await (await fetch(`${registryUrl}/subjects`)).json()).toEqual([]);
   });
 
-  test('the built web UI says why it refuses something', async () => {
+  test('the built web UI says why it rejects something', async () => {
     const broker = start(['--port', '0', '--ephemeral']);
     const [, url = ''] = await broker.untilPrinted(/web UI on (http:\/\/localhost:\d+)\n/);
     const invalid = await fetch(`${url}/_/topics`, { method: 'POST', body: JSON.stringify({ name: 'my orders' }) });
@@ -153,9 +153,9 @@ describe('messages for people', () => {
   test('other machines get the web UI only with --page', async () => {
     const closed = start(['--port', '0', '--host', '0.0.0.0', '--ephemeral']);
     const [, port = ''] = await closed.untilPrinted(/ready on \S+:(\d+)/);
-    const refusal = await fetch(`http://127.0.0.1:${port}/`);
-    expect(refusal.status).toBe(403);
-    expect(await refusal.text()).toContain('--page');
+    const rejection = await fetch(`http://127.0.0.1:${port}/`);
+    expect(rejection.status).toBe(403);
+    expect(await rejection.text()).toContain('--page');
     // A container's health check comes from the same machine.
     expect((await fetch(`http://127.0.0.1:${port}/healthz`)).status).toBe(200);
     expect((await fetch(`http://127.0.0.1:${port}/subjects`)).status).toBe(200);

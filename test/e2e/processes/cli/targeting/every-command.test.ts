@@ -135,7 +135,7 @@ interface Use {
   readonly naming: Naming;
 }
 
-/** The manual's rule. Returns no broker for a line that must be refused. */
+/** The manual's rule. Returns no broker for a line that must be rejected. */
 function expected(name: string, uses: readonly Use[]): Side[] {
   const takesUrl = HELPS.get(name)?.includes('OTTLA_URL') === true;
   const [first, second] = uses.filter(({ way }) => way !== 'OTTLA_URL' || takesUrl);

@@ -1,6 +1,6 @@
 /**
  * Goal: a file has one holder at a time, in this process or another, under any path. The lock of a dead process is free.
- * Where the system has no file locks, the text in the file decides, and in doubt the lock is refused.
+ * Where the system has no file locks, the text in the file decides, and in doubt the lock is rejected.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ const noLocks = (): boolean => {
 };
 
 describe('with file locks of the system', () => {
-  test('a second lock in the same process is refused until the first one is released', () => {
+  test('a second lock in the same process is rejected until the first one is released', () => {
     const path = newPath();
     const first = lock(path);
     expect(first.unenforcedReason).toBeUndefined();
@@ -52,13 +52,13 @@ describe('with file locks of the system', () => {
     lock(path);
   });
 
-  test.each(['EAGAIN', 'EBUSY'])('a lock that the system refuses with %s is in use', (code) => {
+  test.each(['EAGAIN', 'EBUSY'])('a lock that the system rejects with %s is in use', (code) => {
     const path = newPath();
-    const refuse = (): boolean => {
+    const reject = (): boolean => {
       throw Object.assign(new Error(code), { code });
     };
-    expect(() => lock(path, refuse)).toThrowError(FileInUseError);
-    expect(() => lockExistingFile(path, refuse)).toThrowError(FileInUseError);
+    expect(() => lock(path, reject)).toThrowError(FileInUseError);
+    expect(() => lockExistingFile(path, reject)).toThrowError(FileInUseError);
   });
 
   test('a symbolic link leads to the same lock', () => {

@@ -41,7 +41,7 @@ function lenientBind(...freePorts: number[]) {
   return vi.fn(async (port: number): Promise<BoundPort> => ({ port: port || (freePorts.shift() ?? 0), close() {} }));
 }
 
-test.each(['127.0.0.1', 'localhost'])('%s accepts a client, and refuses a used or impossible port', async (host) => {
+test.each(['127.0.0.1', 'localhost'])('%s accepts a client, and rejects a used or impossible port', async (host) => {
   const port = await listenOn(newServer(), host, 0);
   expect(String(await once(connect(port, host), 'data'))).toBe('hello');
   await expect(listenOn(createServer(), host, port)).rejects.toMatchObject({ ...IN_USE, port });
@@ -110,7 +110,7 @@ test('where binds are lenient, port 0 passes over the port of a program on all a
   expect(await bindUnused({ host: '127.0.0.1', port: 0 }, lenientBind(taken, port), false)).toMatchObject({ port });
 });
 
-testWithIpv6('brokers, clusters and commands refuse the port of a program on ::1', async () => {
+testWithIpv6('brokers, clusters and commands reject the port of a program on ::1', async () => {
   const port = await other('::1');
   for (const host of ['localhost', '127.0.0.1', '0.0.0.0'])
     await expect(startBroker({ host, port })).rejects.toThrow(`cannot listen on ${host}:${port}: the port is in use`);
@@ -128,8 +128,8 @@ testWithIpv6('brokers, clusters and commands refuse the port of a program on ::1
 });
 
 describe('a port that Windows has reserved', () => {
-  /** Refuses each bind with EACCES. The process counts as one on `platform` from the first refusal on. Returns the tried ports. */
-  function refuseBinds(platform: NodeJS.Platform): number[] {
+  /** Rejects each bind with EACCES. The process counts as one on `platform` from the first failure on. Returns the tried ports. */
+  function rejectBinds(platform: NodeJS.Platform): number[] {
     const [ports, realPlatform]: [number[], string] = [[], process.platform];
     const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, options) {
       if (options.host === '127.0.0.1') ports.push(options.port);
@@ -149,7 +149,7 @@ describe('a port that Windows has reserved', () => {
     ['linux', /this user may not bind the port\n$/],
   ] as const)('gives EACCES, which ottla serve explains on %s', async (platform, message) => {
     const port = await lastingPort();
-    refuseBinds(platform);
+    rejectBinds(platform);
     const { code, stderr } = await ottla(['serve', '--ephemeral', '--port', String(port)]);
     expect(code).toBe(1);
     expect(stderr).toMatch(message);
@@ -157,7 +157,7 @@ describe('a port that Windows has reserved', () => {
 
   test('is passed over by ottla ui', async () => {
     await using broker = await startBroker();
-    const ports = refuseBinds('win32');
+    const ports = rejectBinds('win32');
     const { code, stderr } = await ottla(['ui', '--bootstrap-server', broker.bootstrapServers]);
     expect(code).toBe(1);
     expect(new Set(ports).size).toBeGreaterThan(1);

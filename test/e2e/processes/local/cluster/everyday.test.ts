@@ -61,8 +61,8 @@ test('a cluster does not start when another broker has its port, and says so at 
   const hint = 'other ports with --port, or free ones with --port 0.\n';
   const stranger = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => stranger.listen(port, '127.0.0.1', resolve));
-  const refused = await verb('start', '--detach').finally(() => new Promise((resolve) => stranger.close(resolve)));
-  expect(refused.stderr).toBe(`ottla cluster: port ${port} is in use by another process. Choose ${hint}`);
+  const rejected = await verb('start', '--detach').finally(() => new Promise((resolve) => stranger.close(resolve)));
+  expect(rejected.stderr).toBe(`ottla cluster: port ${port} is in use by another process. Choose ${hint}`);
   const other = join(parent, 'other');
   const taken = ['--detach', '--brokers', '1', '--port', String(port)];
   expect((await verbIn(other, 'start', ...taken)).code).toBe(0);
@@ -186,8 +186,8 @@ test('ports and properties can be changed while the cluster is stopped, and the 
   await start('--brokers', '3', '--port', `${await freePort()}`, '--override', 'num.partitions=3');
   const port = await freePort();
   const change = ['--detach', '--port', String(port), '--override', 'num.partitions=6'];
-  const refused = await verb('start', ...change);
-  expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('stop it first: ottla stop cluster')]);
+  const rejected = await verb('start', ...change);
+  expect([rejected.code, rejected.stderr]).toEqual([1, expect.stringContaining('stop it first: ottla stop cluster')]);
   await verb('stop');
   const { code, stderr } = await verb('start', ...change, '--override', 'num.partitons=6');
   expect([code, stderr.split('\n').map((line) => line.replace('ottla cluster: ', ''))]).toEqual([

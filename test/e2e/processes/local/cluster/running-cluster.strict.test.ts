@@ -94,7 +94,7 @@ describe('a cluster of two brokers and a controller', () => {
     expect(cluster.nodes[1]?.state).toBe('running');
   });
 
-  test('an unknown node id is refused', async () => {
+  test('an unknown node id is rejected', async () => {
     await expect(cluster.kill(9)).rejects.toThrow(new ClusterError('there is no node 9; the cluster has 1, 2, 3'));
   });
 
@@ -121,7 +121,7 @@ describe('a cluster of two brokers and a controller', () => {
   });
 });
 
-test('a cluster with its own directory is found there again, and another number of brokers is refused', async () => {
+test('a cluster with its own directory is found there again, and another number of brokers is rejected', async () => {
   const directory = createTempDir();
   const first = await startCluster({ port: await freePort(), brokers: 1, dataDir: directory, topics: ['kept'] });
   await first.close();
@@ -136,7 +136,7 @@ test('a cluster with its own directory is found there again, and another number 
   }
 });
 
-test('a second start in the same directory is refused, and the first cluster keeps running', async () => {
+test('a second start in the same directory is rejected, and the first cluster keeps running', async () => {
   const directory = createTempDir();
   const starts = [0, 1].map(() => startCluster({ brokers: 1, dataDir: directory, ephemeral: true }));
   const [first, second] = await Promise.allSettled(starts);

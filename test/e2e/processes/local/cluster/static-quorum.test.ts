@@ -77,7 +77,7 @@ async function voterIds(): Promise<number[]> {
   return [...voters.matchAll(/"id": (\d+)/g)].map(([, id]) => Number(id));
 }
 
-test('voters can be added only after the upgrade, and a downgrade is refused', async () => {
+test('voters can be added only after the upgrade, and a downgrade is rejected', async () => {
   expect(await kraftVersion()).toBe('0');
   await startNode(3);
   expect((await addNode3()).stderr).toContain('the kraft.version feature is 0');

@@ -67,7 +67,7 @@ test('a directory that cannot be created gives a plain error message', async () 
   expect([code, stderr]).toEqual([1, `ottla cluster: ${join(file, 'cluster')} ${why}\n`]);
 });
 
-test('starting twice is harmless, another number of brokers is refused, and a broken cluster.json can be purged', async () => {
+test('starting twice is harmless, another number of brokers is rejected, and a broken cluster.json can be purged', async () => {
   const first = await start('--brokers', '1');
   expect((await start()).nodes.map(({ pid }) => pid)).toEqual(first.nodes.map(({ pid }) => pid));
   const other = await verb('start', '--detach', '--brokers', '2');
@@ -85,7 +85,7 @@ test('starting twice is harmless, another number of brokers is refused, and a br
   expect([isAlive(pid), existsSync(directory)]).toEqual([false, false]);
 });
 
-test('two starts at the same time make one cluster; if they ask for different sizes, one is refused', async () => {
+test('two starts at the same time make one cluster; if they ask for different sizes, one is rejected', async () => {
   const args = ['--detach', '--port', '0', '--output', 'json', '--brokers', '1'];
   const [first, second] = await Promise.all([verb('start', ...args), verb('start', ...args)]);
   expect([first.code, first.stderr, second.code, second.stderr]).toEqual([0, '', 0, '']);

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of compose files.
 /**
  * Goal: a mistake in a compose project stops it when a broker would be another one, and is a warning otherwise. Files past a
- * limit are refused. test/e2e/interop/containers/compose.test.ts compares the values with Docker's.
+ * limit are rejected. test/e2e/interop/containers/compose.test.ts compares the values with Docker's.
  */
 import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

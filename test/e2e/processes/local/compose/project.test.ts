@@ -221,7 +221,7 @@ test('a second file in the directory leaves services alone that it does not name
   expect(await topicsAt(port)).toEqual(['second']);
 });
 
-test('a changed file whose port is taken is refused, and the brokers keep running', async () => {
+test('a changed file whose port is taken is rejected, and the brokers keep running', async () => {
   write('shop/compose.yml', broker('kafka', port));
   await output('up', '-d');
   const taken = await ottlaServe();
@@ -414,7 +414,7 @@ test('without -d it reports a broker that ends, and ends with the last broker', 
   ]);
 });
 
-test('a project is refused when another project now has its port, and does not take over that project', async () => {
+test('a project is rejected when another project now has its port, and does not take over that project', async () => {
   mkdirSync(join(rootDir, 'billing'));
   for (const project of ['shop', 'billing'])
     write(`${project}/compose.yml`, broker('kafka', port, ', volumes: ["data:/var/lib/kafka/data"]'));

@@ -143,7 +143,7 @@ describe('the plan', () => {
     expect(warnings).toEqual([expect.stringContaining('kafka: the listener OUT stays closed, because')]);
   });
 
-  test("an authorizer that is not Kafka's is refused", async () => {
+  test("an authorizer that is not Kafka's is rejected", async () => {
     await expect(plan('PLAINTEXT', { KAFKA_AUTHORIZER_CLASS_NAME: 'my.Authorizer' })).rejects.toThrow('my.Authorizer');
   });
 });
@@ -213,7 +213,7 @@ test('two brokers serve TLS, users and ACLs of the file, although their certific
   };
   const asAdmin = { ...client, ...saslProperties('admin', 'hunter2') };
   await expect.poll(() => visibleTopics(asAdmin)).toEqual(['_schemas', 'hidden', 'orders']);
-  expect(await visibleTopics({ ...client, ...saslProperties('admin', 'wrong') })).toBe('refused');
+  expect(await visibleTopics({ ...client, ...saslProperties('admin', 'wrong') })).toBe('rejected');
   const list = ['exec', 'kafka1', 'kafka-topics', '--list', '--bootstrap-server'];
   const asBob = [...list, 'kafka1:9092', '--command-config', '/etc/kafka/secrets/bob.properties'];
   await expect.poll(async () => (await compose(...asBob)).stdout).toBe('orders\n');
@@ -311,7 +311,7 @@ describe('a file with users and an init script', { timeout: 180_000 }, () => {
     );
     expect((await compose('up', '-d')).stderr).toBe('');
     const seen = ['app', 'scripted', 'admin', 'manual', 'other'].map((name) => visibleTopics(client(port, name)));
-    expect(await Promise.all(seen)).toEqual(['refused', 'refused', [], [], []]);
+    expect(await Promise.all(seen)).toEqual(['rejected', 'rejected', [], [], []]);
   });
 });
 

@@ -82,7 +82,7 @@ test('a running broker ends when a sync fails', async () => {
 test('a broker ends at once, even if it would create a partition directory again later', async () => {
   const { broker, fail } = await brokerOnFailingDisk();
   startCreating(broker.bootstrap, 'unlucky');
-  await until('the directory was refused', () => /unlucky-0 cannot be opened/.test(broker.process.stderr));
+  await until('the directory was rejected', () => /unlucky-0 cannot be opened/.test(broker.process.stderr));
   fail();
   startCreating(broker.bootstrap, 't');
   await until('the broker says that it has failed', () => broker.process.stderr.includes('the broker has failed'));

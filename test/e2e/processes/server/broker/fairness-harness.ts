@@ -117,7 +117,7 @@ export class Scenario {
 
   /**
    * Connects peers that read nothing, and sends the same bytes on each connection. Resolves when all are connected or
-   * refused.
+   * rejected.
    */
   async sendFrom(count: number, ...bytes: readonly Uint8Array[]): Promise<Socket[]> {
     const peers = Array.from({ length: count }, () => this.peer());

@@ -139,7 +139,7 @@ describe('likeKafka', () => {
     expect((await readCommitted(address, 'wide')).values).toHaveLength(commits);
   });
 
-  test('a commit that does not fit into a batch is refused whole', async () => {
+  test('a commit that does not fit into a batch is rejected whole', async () => {
     expect(await largeCommit(strict, 'large')).toBe('UNKNOWN_SERVER_ERROR');
     expect(await stableOffset(strict.bootstrapServers, 'large', 'wide')).toBe(-1);
   });
@@ -241,7 +241,7 @@ describe('likeKafka', () => {
     expect(await broker.records('seeded')).toEqual([]);
   });
 
-  test('a value that is no boolean is refused', async () => {
+  test('a value that is no boolean is rejected', async () => {
     const wrong = startBroker({ likeKafka: 'yes' as unknown as boolean });
     await expect(wrong).rejects.toThrow('likeKafka must be true or false, received "yes"');
   });

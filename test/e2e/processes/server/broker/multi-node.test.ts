@@ -135,7 +135,7 @@ describe('three nodes with both roles', () => {
     expect((await quorum(connection)).leaderEpoch).toBe(leaderEpoch);
   });
 
-  test('refuse an invalid request with the error of the controller, whichever node gets it', async () => {
+  test('reject an invalid request with the error of the controller, whichever node gets it', async () => {
     const nodes = await startAll(THREE_COMBINED);
     for (const node of nodes.values()) {
       const connection = await connect(node);
@@ -362,14 +362,14 @@ describe('envelopes on the controller listener', () => {
       'INVALID_REQUEST',
     ],
     ['a version that does not exist', { requestData: inner(7).fill(99, 3, 4) }, 'UNSUPPORTED_VERSION'],
-  ])('with %s are refused', async (_what, wrong, errorName) => {
+  ])('with %s are rejected', async (_what, wrong, errorName) => {
     const whole = { requestData: inner(), requestPrincipal: principal, clientHostAddress: Buffer.from([127, 0, 0, 1]) };
     const { errorCode, responseData } = await send({ ...whole, ...wrong });
     expect(errorNameOf(errorCode)).toBe(errorName);
     expect(responseData).toBeNull();
   });
 
-  test('are refused with NOT_CONTROLLER by a controller that is not active', async () => {
+  test('are rejected with NOT_CONTROLLER by a controller that is not active', async () => {
     const nodes = await startAll(THREE_COMBINED);
     const [, other] = await byLeadership(nodes);
     if (other === undefined) throw new Error('there are three nodes');

@@ -118,13 +118,13 @@ describe.each([
 });
 
 describe('meta.properties', () => {
-  const refused: readonly (readonly [string, Damage, RegExp])[] = [
+  const rejected: readonly (readonly [string, Damage, RegExp])[] = [
     ['another version', flipAfter('version='), /version must be 1.* Restore it from a backup/],
     ['another node', flipAfter('node.id='), /belongs to node \d+, but node\.id is 1/],
     ['another directory id', OTHER_ID, /meta\.properties .*the only controller .* start again/],
     ...GONE.map(([what, damage]) => [what, damage, /meta\.properties is corrupt.* Restore it from a backup/] as const),
   ];
-  test.each(refused)(
+  test.each(rejected)(
     'with %s stops the start; all records are there when the file is restored',
     async (_what, damage, message) => {
       const dataDir = createTempDir();

@@ -386,7 +386,7 @@ describe('a damaged log', () => {
     expect(isCopied()).toBe(false);
   });
 
-  test('refuses batches that are corrupt or do not belong into the damaged part', () => {
+  test('rejects batches that are corrupt or do not belong into the damaged part', () => {
     if (flipped === undefined) return;
     const { log, found, batches } = damaged(flipped);
     const wrong = Buffer.from(batches[0] ?? '');
@@ -398,7 +398,7 @@ describe('a damaged log', () => {
   });
 
   // Found by the simulation: a reader in the gap got nothing for ever, or the records after the damage.
-  test('refuses a read from a gap of compaction that ends at the damage', () => {
+  test('rejects a read from a gap of compaction that ends at the damage', () => {
     if (flipped === undefined) return;
     const { log, found, manager } = damaged(flipped);
     const before = log.read(found.firstOffset - 1, 1, log.logEndOffset, true);

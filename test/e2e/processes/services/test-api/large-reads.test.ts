@@ -171,13 +171,13 @@ describe('the library', () => {
     expect(fetched.bytes).toBeLessThan(2 * MIB);
   });
 
-  test.each([-1, 1.5, '2', null])('refuses the limit %j', async (limit) => {
+  test.each([-1, 1.5, '2', null])('rejects the limit %j', async (limit) => {
     const options = { limit: limit as number };
     await expect(broker.records('large', options)).rejects.toThrow('limit must be a whole number, 0 or more');
     expect(() => broker.eachRecord('large', options)).toThrow('limit must be');
   });
 
-  test('refuses a list that would end a process with a small heap, and goes through the same records, also by HTTP', async () => {
+  test('rejects a list that would end a process with a small heap, and goes through the same records, also by HTTP', async () => {
     const program = `
       import { get } from 'node:http';
       const { startBroker } = await import(${JSON.stringify(join(repository, 'dist/index.js'))});
@@ -250,7 +250,7 @@ describe('HTTP', () => {
     });
   });
 
-  test('refuses more than maxBytes before it sends a record, and reads no further', async () => {
+  test('rejects more than maxBytes before it sends a record, and reads no further', async () => {
     const fetched = countFetched();
     const { status, json } = await call(broker.url, `GET /topics/large/records?maxBytes=${MIB}`);
     expect([status, json.errorName]).toEqual([422, 'MESSAGE_TOO_LARGE']);

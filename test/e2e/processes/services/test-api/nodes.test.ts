@@ -26,10 +26,10 @@ test('OTTLA_URL has the credentials and the TLS of its cluster, and outlives all
   const ca = readFileSync(owned.variables['OTTLA_CA_FILE'] ?? '', 'utf8');
   const as = (user: string | undefined, route: string, body?: object, headers = {}) =>
     call(owned.url, route, body, { user, ca, headers });
-  const refused = await Promise.all(
+  const rejected = await Promise.all(
     [undefined, 'admin:wrong', 'eve', 'bob'].map((user) => as(user, 'POST /nodes/1/kill')),
   );
-  expect(refused.map(({ status }) => status)).toEqual([401, 401, 401, 403]);
+  expect(rejected.map(({ status }) => status)).toEqual([401, 401, 401, 403]);
   for (const headers of [{ Origin: 'https://evil.example' }, { Host: 'evil.example' }])
     expect((await as('admin', 'POST /nodes/1/kill', undefined, headers)).status).toBe(403);
 

@@ -1,6 +1,6 @@
 /**
  * Goal: when controllers die, the page and `ottla doctor` say so, and claim nothing that they do not know.
- * `rejected-changes.test.ts` checks how long a person waits for a refusal.
+ * `rejected-changes.test.ts` checks how long a person waits for a rejection.
  */
 
 import { afterEach, expect, test } from 'vitest';

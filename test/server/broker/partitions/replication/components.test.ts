@@ -189,7 +189,7 @@ describe('requests to the controller', () => {
     const clock = new SimulatedClock();
     const requests: AlterPartitionRequest[] = [];
     const answers: ((codes: Record<number, number>) => void)[] = [];
-    const refusals: ((error: KafkaError) => void)[] = [];
+    const rejections: ((error: KafkaError) => void)[] = [];
     const sender = new AlterPartitionSender({
       nodeId: 1,
       clock,
@@ -198,7 +198,7 @@ describe('requests to the controller', () => {
       channel: {
         alterPartition: (request, done) => {
           requests.push(request);
-          refusals.push(done);
+          rejections.push(done);
           answers.push((codes) =>
             done({
               topics: request.topics.map(({ topicId, partitions }) => ({
@@ -223,7 +223,7 @@ describe('requests to the controller', () => {
       sender.submit(uuid(1), partition, update, (outcome) => {
         outcomes[partition] = outcome;
       });
-    return { clock, requests, answers, refusals, outcomes, submit };
+    return { clock, requests, answers, rejections, outcomes, submit };
   }
 
   test('the ISR changes of very many partitions go in requests that a controller accepts', () => {
@@ -263,12 +263,12 @@ describe('requests to the controller', () => {
     expect(outcomes).toEqual({ 0: { error: 'OPERATION_NOT_ATTEMPTED' } });
   });
 
-  test('a change is sent again later when the controller refuses the request or leaves the partition out', () => {
-    const { clock, requests, answers, refusals, outcomes, submit } = alterPartitions();
+  test('a change is sent again later when the controller rejects the request or leaves the partition out', () => {
+    const { clock, requests, answers, rejections, outcomes, submit } = alterPartitions();
     submit(0);
     submit(1);
     clock.runFor(0);
-    refusals[0]?.(new KafkaError('STALE_BROKER_EPOCH'));
+    rejections[0]?.(new KafkaError('STALE_BROKER_EPOCH'));
     clock.runFor(49);
     expect(requests).toHaveLength(1);
     clock.runFor(1);

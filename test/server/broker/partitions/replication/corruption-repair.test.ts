@@ -138,7 +138,7 @@ test('damaged records are deleted when the other replica has deleted them', asyn
   expect(cluster.get(1).values()).toEqual(VALUES.slice(5));
 });
 
-test('a single replica serves its undamaged records and refuses the damaged ones', async () => {
+test('a single replica serves its undamaged records and rejects the damaged ones', async () => {
   const cluster = await clusterWithRecords([1]);
   cluster.kill(1);
   damage(cluster, 1, A_RECORD, Buffer.from([0xff]));

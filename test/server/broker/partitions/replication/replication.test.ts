@@ -83,7 +83,7 @@ describe('the ISR', () => {
     expect(cluster.get(3).values()).toEqual(['a']);
   });
 
-  test('below min.insync.replicas refuses acks=all, and the high watermark does not move', async () => {
+  test('below min.insync.replicas rejects acks=all, and the high watermark does not move', async () => {
     const cluster = await clusterOf([1, 2], { minInsyncReplicas: 2 });
     cluster.kill(2);
     const pending = cluster.produce(cluster.get(1), ['a']);
@@ -116,7 +116,7 @@ describe('the ISR', () => {
     cluster.start(2);
     await cluster.untilInSync(2);
     expect(cluster.get(2).brokerEpoch).toBeGreaterThan(epoch);
-    // A fetch of the dead process is refused: it says nothing about the log of the new process.
+    // A fetch of the dead process is rejected: it says nothing about the log of the new process.
     const stale = cluster.get(1).partition();
     const follower = stale.followerOrThrow(2, true);
     expect(() => stale.followerFetched(follower, 0, 0, epoch)).toThrowError(/its epoch is/);

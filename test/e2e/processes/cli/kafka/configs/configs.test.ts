@@ -62,7 +62,7 @@ describe('topics', () => {
       'retention.ms=abc',
       'InvalidConfigurationException: Invalid value abc for configuration retention.ms: Not a number of type LONG',
     ],
-  ])('%s is refused with the arguments and the reason', async (pair, reason) => {
+  ])('%s is rejected with the arguments and the reason', async (pair, reason) => {
     const { stdout, stderr, code } = await configs('--alter', '--topic', 'orders', '--add-config', pair);
     expect([stdout, code]).toEqual(['', 1]);
     expect(stderr).toBe(
@@ -93,7 +93,7 @@ describe('brokers', () => {
     );
   });
 
-  test('a config that cannot change at runtime is refused', async () => {
+  test('a config that cannot change at runtime is rejected', async () => {
     const { stderr, code } = await configs('--alter', '--broker', '1', '--add-config', 'num.partitions=3');
     expect(code).toBe(1);
     expect(stderr).toContain('InvalidRequestException: Cannot update these configs dynamically: [num.partitions]\n');
@@ -116,7 +116,7 @@ describe('quotas', () => {
     );
   });
 
-  test('an unknown quota name is refused before a request is sent', async () => {
+  test('an unknown quota name is rejected before a request is sent', async () => {
     const { stderr, code } = await configs('--alter', '--client', 'c1', '--add-config', 'foo=1');
     expect([stderr, code]).toEqual([
       "Only quota configs can be added for 'clients' using --bootstrap-server. Unexpected config names: foo\n",

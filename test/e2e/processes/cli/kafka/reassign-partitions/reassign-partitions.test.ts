@@ -101,7 +101,7 @@ describe('on one broker', () => {
       [{ ...on(0, 1), log_dirs: ['any', 'any'] }],
       'Error: Size of replicas list [1] is different from size of log dirs list [any, any] for partition orders-0',
     ],
-  ])('%j is refused on stdout', async (partitions, message) => {
+  ])('%j is rejected on stdout', async (partitions, message) => {
     const { stdout, code } = await bench.run(tool, ['--execute', '--reassignment-json-file', planFile(...partitions)]);
     expect([stdout.split('\n')[0], code]).toEqual([message, 1]);
   });

@@ -156,7 +156,7 @@ test('a name without its option gets a hint', async () => {
 });
 
 test.each(['../x', 'a/b', 'a\\b', '.', '..', '-x', 'a b', 'x.', 'x\n', 'x'.repeat(65), 'cluster', 'Default', 'nul'])(
-  'the name %j is refused',
+  'the name %j is rejected',
   async (name) => {
     const { code, stderr } = await user.run('serve', '-d', `--name=${name}`);
     expect([code, stderr]).toEqual([

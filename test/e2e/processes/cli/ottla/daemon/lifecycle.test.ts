@@ -109,8 +109,8 @@ test('a line without a name says which instance it means, and never deletes one 
   );
   await succeeds('profile use lab');
   for (const line of ['cluster purge --yes', 'cluster down -v']) {
-    const refusal = expect.stringMatching(/"lab" is selected .* --name lab/);
-    expect(await user.run(...line.split(' ')), line).toMatchObject({ code: 1, stderr: refusal });
+    const rejection = expect.stringMatching(/"lab" is selected .* --name lab/);
+    expect(await user.run(...line.split(' ')), line).toMatchObject({ code: 1, stderr: rejection });
   }
   const { name, clusterId } = await jsonOf('status');
   expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);

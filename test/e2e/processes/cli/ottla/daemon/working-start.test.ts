@@ -54,8 +54,8 @@ test('a broker whose disk is away does not start, and one whose data is deleted 
   await user.detach('--name', 'one', '--port', '0', '--data-dir', 'disk/kafka', '--user', 'alice:secret');
   await succeed('stop one');
   renameSync(user.path('disk'), user.path('away'));
-  const refused = await user.run('serve', '-d', '--name', 'one');
-  expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/is missing: .*kafka.*ottla purge one/s)]);
+  const rejected = await user.run('serve', '-d', '--name', 'one');
+  expect([rejected.code, rejected.stderr]).toEqual([1, expect.stringMatching(/is missing: .*kafka.*ottla purge one/s)]);
   expect((await user.run('logs', 'one')).stdout).toContain('the broker has stopped');
   mkdirSync(user.path('disk'));
   const fresh = await user.detach('--name', 'one');

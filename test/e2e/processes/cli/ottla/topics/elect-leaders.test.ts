@@ -14,7 +14,7 @@ interface Row {
   readonly outcome: string;
 }
 
-test('a partition is refused while its preferred replica is offline, and returns to it afterwards', async () => {
+test('a partition is rejected while its preferred replica is offline, and returns to it afterwards', async () => {
   const config = { 'auto.leader.rebalance.enable': 'false' };
   await using cluster = await startCluster({
     port: await freePort(),
@@ -27,9 +27,9 @@ test('a partition is refused while its preferred replica is offline, and returns
   const leaders = (await elect()).map(({ leader }) => leader);
   const [preferred = 0] = leaders;
   await cluster.stop(preferred);
-  const refused = await run('elect-leaders');
-  expect(refused).toMatchObject({ code: 1, stdout: expect.stringContaining('No election needed') });
-  expect(refused.stderr).toContain(
+  const rejected = await run('elect-leaders');
+  expect(rejected).toMatchObject({ code: 1, stdout: expect.stringContaining('No election needed') });
+  expect(rejected.stderr).toContain(
     `no leader was elected for orders-0. Its preferred leader, broker ${preferred}, is offline`,
   );
   await cluster.start(preferred);

@@ -109,7 +109,7 @@ async function fillDisk(): Promise<void> {
 }
 
 async function expectRoomAfterDeletion(): Promise<void> {
-  expect(await isStored('small', 'refused')).toBe(false);
+  expect(await isStored('small', 'rejected')).toBe(false);
   expect(await readAll(connection, 'small', 0)).toEqual(['kept']);
   const { responses } = await connection.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
     topicNames: ['big'],
@@ -143,10 +143,10 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
   });
   const limits = ['-X', 'delivery.timeout.ms=1500', '-X', 'request.timeout.ms=1400'];
   const [error, { stderr }] = await Promise.all([
-    produce(session, 'small', [{ key: null, value: Buffer.from('refused'), headers: [], needsSchema: false }]).catch(
+    produce(session, 'small', [{ key: null, value: Buffer.from('rejected'), headers: [], needsSchema: false }]).catch(
       (thrown: unknown) => thrown,
     ),
-    ottla(['produce', 'small', '-b', bootstrapServers, ...limits], { stdin: 'refused\n' }),
+    ottla(['produce', 'small', '-b', bootstrapServers, ...limits], { stdin: 'rejected\n' }),
   ]);
   const cause = `the disk of broker 1 is full (${directory})`;
   expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message: cause });

@@ -60,7 +60,7 @@ test('other brokers lead while the disk of one is full; it is in sync again when
   await produceBatch(connection, 't', 0, ['a']);
 
   fill();
-  await expect(produceBatch(connection, 't', 0, ['refused'])).rejects.toThrow('produce failed with 56');
+  await expect(produceBatch(connection, 't', 0, ['rejected'])).rejects.toThrow('produce failed with 56');
   const leader = await until('another leads', () => {
     const found = registrationIn(brokers[1]);
     return found.leader > 1 && !found.isr.includes(1) ? found.leader : undefined;
@@ -81,7 +81,7 @@ test('a single broker with a full disk still serves its records', async () => {
   await createTopic(connection, [1]);
   await produceBatch(connection, 't', 0, ['a']);
   fill();
-  await expect(produceBatch(connection, 't', 0, ['refused'])).rejects.toThrow('produce failed with 56');
+  await expect(produceBatch(connection, 't', 0, ['rejected'])).rejects.toThrow('produce failed with 56');
   expect(await readAll(connection, 't', 0)).toEqual(['a']);
   empty();
   await produceBatch(connection, 't', 0, ['b']);

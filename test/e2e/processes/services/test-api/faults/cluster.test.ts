@@ -98,6 +98,6 @@ test.each([
   [['serve', '--ephemeral', '--port', '0', '--fault', '{api:1}'], 'it must be JSON'],
   [['serve', '--ephemeral', '--port', '0', '--fault', '{"node":2}'], 'a fault names the node 2, and this is node 1'],
   [['exec', '--fault', '{"node":2}', '--', 'true'], 'there is no broker 2; the brokers are 1'],
-])('%j is refused', async (args, message) => {
+])('%j is rejected', async (args, message) => {
   expect(await ottla('ottla', args)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
 });

@@ -1,4 +1,4 @@
-/** Goal: more records than the heap could hold are written, and each refusal of a large seed fits into a small heap. */
+/** Goal: more records than the heap could hold are written, and each rejection of a large seed fits into a small heap. */
 import { appendFileSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -50,7 +50,7 @@ test.each([
   ['kafka.yaml', 'topics:\n- name: t\n  records:\n', '  - a\n', 900_000, /4 MiB of YAML.*recordsFile/],
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 9_000_000, /16 MiB.*recordsFile/],
   ['kafka.json', '{"topics":[{"name":"t","records":[', '1,', 100_000, /:1: .* has room for .*recordsFile/],
-])('%s with too many records is refused with the fix (%#)', async (name, start, record, count, message) => {
+])('%s with too many records is rejected with the fix (%#)', async (name, start, record, count, message) => {
   const cwd = directoryWith({ [name]: start + record.repeat(count) + (name.endsWith('.json') ? ']}]}' : '') });
   const stderr = expect.stringMatching(message);
   // Node 24 has this much room for young objects, which a list cannot use.
@@ -58,7 +58,7 @@ test.each([
   expect(await ottla('ottla', ['seed', name], { env, cwd })).toMatchObject({ code: 1, stderr });
 });
 
-test('a file of records above 1 GiB is refused by its size', async () => {
+test('a file of records above 1 GiB is rejected by its size', async () => {
   const path = seedFile('topics: [{ name: t, recordsFile: r.jsonl }]', { 'r.jsonl': '' });
   truncateSync(join(dirname(path), 'r.jsonl'), 1024 ** 3 + 1);
   const stderr = expect.stringMatching(/kafka.yaml:1: topics\[0\].recordsFile: .*at most 1 GiB/);
