@@ -22,7 +22,7 @@ function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): s
 /**
  * An error that names the local instance that listens on a port, and its stop command; undefined for an unrelated
  * process.
- * @param alternative another remedy, which the hint names first
+ * @param alternative another fix, which the hint names first
  */
 export function portInUseError(
   port: number,
@@ -48,11 +48,11 @@ export function portInUseError(
  */
 export function rethrowWithPortOwner(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
   if (!(error instanceof PortError)) throw error;
-  const { port, message, remedy } = error;
+  const { port, message, alternative } = error;
   const canChoose = !hasFixedPorts && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
   const hint = canChoose ? 'Choose other ports with --port, or free ones with --port 0.' : 'The node needs it.';
-  const inUseError = portInUseError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
-  throw inUseError ?? new InstanceError('PORT_IN_USE', message, remedy ? {} : { hint });
+  const inUseError = portInUseError(port, alternative ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
+  throw inUseError ?? new InstanceError('PORT_IN_USE', message, alternative ? {} : { hint });
 }
 
 /** The stopped nodes of running clusters. Nodes with their own KRaft files are separate instances that share a quorum. */

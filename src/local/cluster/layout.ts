@@ -160,12 +160,12 @@ export class NotFoundError extends ClusterError {}
 export class PortError extends ClusterError {
   readonly port: number;
   /** A hint on how to choose another port, when that is not `--port`. The message has it too. */
-  readonly remedy: string | undefined;
+  readonly alternative: string | undefined;
 
   constructor(port: number, message: string, hint?: string) {
     super(message);
     this.port = port;
-    this.remedy = hint;
+    this.alternative = hint;
   }
 }
 

@@ -110,7 +110,7 @@ class ExecHost {
   }
 
   /** Ends the script if it has met a gap of this kind, or by default any. */
-  #refuseAfterGaps(refused: string, kind?: GapKind): void {
+  #rejectAfterGaps(consequence: string, kind?: GapKind): void {
     const names = this.#gaps.names(kind);
     if (names.length === 0) return;
     const { service, variables } = this.#script;
@@ -122,27 +122,27 @@ class ExecHost {
     const subject = names.every((name) => name.startsWith('$'))
       ? `the value of ${names.join(', ')} is unknown`
       : `it may depend on ${names.join(', ')}`;
-    const remedy = names.every((name) => name.startsWith('/'))
+    const generalHint = names.every((name) => name.startsWith('/'))
       ? 'Mount the file, or pipe it into ottla compose exec -T.'
       : 'Take that out of the script, or write its value into the command.';
     const hint =
       variable === undefined
-        ? remedy
+        ? generalHint
         : hintText`Pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service.name)} ...]]`;
-    this.#stop ??= usageError(`${refused}, because ${subject}${cause}`, hint);
+    this.#stop ??= usageError(`${consequence}, because ${subject}${cause}`, hint);
     throw this.#stop;
   }
 
   #guardMount({ path, content, isDestructive }: Parameters<MountGuard>[0]): void {
     for (const data of [path, content]) this.#gaps.addFrom(data);
-    this.#refuseAfterGaps(`${this.#gaps.readable(path)} was not changed`, isDestructive ? undefined : 'missing');
+    this.#rejectAfterGaps(`${this.#gaps.readable(path)} was not changed`, isDestructive ? undefined : 'missing');
   }
 
   async #runTool(call: Call, deadline: AbortSignal | undefined): Promise<Result> {
     const { name, args, routes, cwd } = call;
-    const refused = `${name} was not run`;
+    const consequence = `${name} was not run`;
     const checkKnown = (data: Buffer | string): void => {
-      if (this.#gaps.addFrom(data) !== undefined) this.#refuseAfterGaps(refused, 'missing');
+      if (this.#gaps.addFrom(data) !== undefined) this.#rejectAfterGaps(consequence, 'missing');
     };
     const { io, command } = this.#script;
     const onHostFile = (path: string): void =>
@@ -150,10 +150,10 @@ class ExecHost {
     const script = { commandLine: command.join(' '), onHostFile, onCopy: checkKnown };
     const files = new ToolFiles({ files: this.#files, cwd, hostCwd: io.cwd, script });
     if (usesLogDirectories(call) && !args.some((arg) => arg === '--help' || files.isOnHost(arg)))
-      throw usageError(`${refused}, because a script cannot reach a node's log directories`);
+      throw usageError(`${consequence}, because a script cannot reach a node's log directories`);
     for (const data of [args.join(), call.stdin]) checkKnown(data);
-    if (mayDestroy(call)) this.#refuseAfterGaps(refused);
-    else if (!isReadOnly(call)) this.#refuseAfterGaps(refused, 'missing');
+    if (mayDestroy(call)) this.#rejectAfterGaps(consequence);
+    else if (!isReadOnly(call)) this.#rejectAfterGaps(consequence, 'missing');
     if (deadline === undefined && isEndless(call)) this.#checkEndless(call);
     if (call.variables.has('__ottla_is_job') && name.includes('consumer'))
       warn(io, `the script waits for ${name} despite the &; to run it alongside, use a second exec`);

@@ -71,7 +71,7 @@ export function defineSubcommand<Options = object, Json = never>(
         if (lines !== undefined) throw new CommandError('INVALID_INPUT', lines.map(safeLine).join('\n  '));
         const portInUseError =
           error instanceof PortError &&
-          (await import('../../../instances/ports.ts')).portInUseError(error.port, error.remedy, io.env);
+          (await import('../../../instances/ports.ts')).portInUseError(error.port, error.alternative, io.env);
         const failure = await classifyError(portInUseError || error);
         throw new CommandError(
           failure.code,

@@ -17,7 +17,7 @@ const PROBE_TIMEOUT_MS = 500;
 
 type Context = PickNodeContext<'nodeId' | 'clock' | 'config' | 'leniencies' | 'origins' | 'isLoopback'>;
 
-function isRefusal(error: unknown): boolean {
+function isConnectionRefused(error: unknown): boolean {
   return [connectError(error), ...causesOf(error)].some((cause) => Object(cause).code === 'ECONNREFUSED');
 }
 
@@ -43,7 +43,7 @@ export class DeadNodeDetector {
 
   /** Returns true when a failed fetch from the quorum leader, which has responded before, ends the fetch timeout. */
   onLeaderFetchFailed({ host }: HostAndPort, error: unknown): boolean {
-    if (!this.#context.isLoopback(host) || !isRefusal(error)) return false;
+    if (!this.#context.isLoopback(host) || !isConnectionRefused(error)) return false;
     this.#hasLeaderDied = true;
     return this.#detectsLeader;
   }
@@ -85,7 +85,7 @@ export class DeadNodeDetector {
     };
     const timer = this.#context.clock.schedule(PROBE_TIMEOUT_MS, () => stream.off('close', onClose).destroy(), true);
     stream.on('error', (error) => {
-      isRefused = isRefusal(error);
+      isRefused = isConnectionRefused(error);
     });
     stream.once('close', onClose).resume();
   }
