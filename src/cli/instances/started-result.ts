@@ -1,12 +1,23 @@
+import { type ClientAccess, securityText } from '../../instances/client-access.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { instanceLabel, KIND_TEXT } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
+import type { ContainerAddresses } from '../../local/cluster/container-addresses.ts';
 import type { CommandContext } from '../framework/context.ts';
-import type { CommandResult } from '../framework/render.ts';
+import { type CommandResult, messageText } from '../framework/render.ts';
 import { getInstanceByName } from './choose-instance.ts';
+import { containersText } from './container-access.ts';
 import { readyView } from './ready-view.ts';
+
+/** What clients need besides the bootstrap servers. Only a start knows it. */
+export interface ConnectionDetails {
+  readonly clientAccess?: ClientAccess | undefined;
+  readonly registryUrl?: string | undefined;
+  readonly containers?: ContainerAddresses | undefined;
+}
+
 export interface StartedEvent extends InstanceStatus {
   readonly event: 'ready';
   /** True when all its nodes were running before the command. */
@@ -22,6 +33,7 @@ export function startedResult(
   verb: 'Started' | 'Restarted' | 'Already running:',
   wasRunning: boolean,
   io: CommandContext,
+  { clientAccess, registryUrl, containers }: ConnectionDetails = {},
 ): CommandResult<StartedEvent> {
   const instance = getInstanceByName(name, localInstances(io.env));
   const status = statusOf(instance);
@@ -29,16 +41,26 @@ export function startedResult(
   const json = { event: 'ready', ...status, wasRunning } as const;
   if (io.terminal.stdout) {
     const subject = status.kind === 'broker' ? `broker ${status.nodes[0]?.id ?? ''}`.trim() : KIND_TEXT[status.kind];
-    const fields = { name, url, credentials: commandConfig, dataDir: status.dataDirs.join(',') };
+    const security = clientAccess && securityText(clientAccess);
+    const fields = {
+      name,
+      url,
+      registry: registryUrl,
+      security,
+      credentials: commandConfig,
+      dataDir: status.dataDirs.join(','),
+    };
     return {
       json,
       view: () =>
         readyView(
           { servers: [[subject, bootstrapServers]], wasRunning: verb === 'Already running:', ...fields },
           io.columns,
-        ),
+        ) + messageText(io, containersText(containers, 'ottla: ')),
     };
   }
+  // The lines on stdout are released.
+  if (containers !== undefined) io.stderr.write(containersText(containers, 'ottla: '));
   const text = [
     `${verb} ${instanceLabel(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
     ...(url ? [`Web UI: ${url}`] : []),

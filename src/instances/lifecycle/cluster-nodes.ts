@@ -53,16 +53,19 @@ export function prepareCluster(
   const selected = ids ?? spec?.nodes.map(({ id }) => id) ?? [];
   return {
     check: async () => checkNodes(open(), open().spec, selected, context),
-    async run() {
+    async run(): Promise<undefined> {
       await killNodesWithLostData(instance, context);
       // This rejects a paused node, as Docker does. Only the start of a whole cluster leaves it paused.
       const responsive = await Promise.all(ids || isCompose ? selected.map((id) => isNodeResponsive(open(), id)) : []);
-      if (ids === undefined) return startCluster({ directory: path }, {}, context);
+      if (ids === undefined) {
+        await startCluster({ directory: path }, {}, context);
+        return;
+      }
       const [cluster, startedMs] = [open(), context.clock.nowMs()];
       const starts = ids.filter((_, i) => !responsive[i]).map((id) => cluster.startNode(id));
       await settleAll(starts).catch((error: unknown) => rethrowWithPortOwner(error, true, context.env));
       reportVariables(cluster, context);
-      return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
+      await writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
     },
   };
 }

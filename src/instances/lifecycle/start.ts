@@ -9,6 +9,7 @@ import type { LocalInstance } from '../instance.ts';
 import { clustersOf, instanceLabel, isAlive, isEphemeral, selectNodes } from '../instance.ts';
 import { localInstances } from '../instances.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
+import type { StartupInfo } from '../startup-info.ts';
 import { keepingUptime } from '../uptime.ts';
 import { checkParentExists } from './missing-data.ts';
 import { hasLostData, stopInstance } from './stop.ts';
@@ -17,7 +18,8 @@ import { hasLostData, stopInstance } from './stop.ts';
 export interface PreparedStart {
   /** Throws the error with which the start is known to fail. It disturbs no running node. */
   check(): Promise<void>;
-  run(): Promise<unknown>;
+  /** Only an individually started node has a result. */
+  run(): Promise<{ readonly announcement: StartupInfo } | undefined>;
   /** The fixed listener ports of an individually started node. */
   readonly ports?: readonly number[];
 }
@@ -67,20 +69,22 @@ async function run(
   starts: readonly PreparedStart[],
   { nodes, directory }: LocalInstance,
   context: LifecycleContext,
-): Promise<void> {
-  for (const start of starts) await start.run();
+): Promise<StartupInfo | undefined> {
+  let last: StartupInfo | undefined;
+  for (const start of starts) last = (await start.run())?.announcement;
   if (nodes.filter(({ lastStart, address }) => lastStart && address).length > 1)
     await (await import('./classic-leaders.ts')).rebalanceClassicLeaders(directory, context);
+  return starts.length === 1 ? last : undefined;
 }
 
-/** Starts the stopped nodes, and resolves when they serve clients. */
+/** Starts the stopped nodes, and resolves when they serve clients: for a single broker, to what it announces. */
 export async function startInstance(
   instance: LocalInstance,
   context: LifecycleContext,
   selection: Selection = {},
-): Promise<void> {
+): Promise<StartupInfo | undefined> {
   const starts = await prepare(instance, context, selection, false);
-  await run(starts, instance, context).catch(async (error: unknown) => {
+  return run(starts, instance, context).catch(async (error: unknown) => {
     // A stopped instance is not left half started.
     const current =
       starts.length > 1 &&

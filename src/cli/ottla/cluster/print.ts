@@ -2,7 +2,6 @@ import { diskProblemText, majorityOf, quorumText } from '../../../admin/inspect/
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { safeLine, safeText } from '../../../common/base/text/escape.ts';
 import { hintText, joinMessages, type Message, mapMessage, safeMessage } from '../../../common/base/text/hint.ts';
-import type { ClientAccess } from '../../../instances/client-access.ts';
 import { exportLine, otherClientsText, securityJson, securityText } from '../../../instances/client-access.ts';
 import { clusterCommand } from '../../../instances/cluster-command.ts';
 import { instanceIn } from '../../../instances/registry.ts';
@@ -10,11 +9,11 @@ import type { Cluster } from '../../../local/cluster/cluster.ts';
 import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import { countControllers } from '../../../local/cluster/faults/unavailable-nodes.ts';
 import { isBroker, type NodeSpec, webUiUrlOf } from '../../../local/cluster/layout.ts';
-import { clientSecurityOf } from '../../../local/cluster/security/access.ts';
 import { type ClusterStatus, NO_RESPONSE, type NodeStatus } from '../../../local/cluster/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { messageText } from '../../framework/render.ts';
+import { clientAccessOf } from '../../instances/cluster-access.ts';
 import { containersText } from '../../instances/container-access.ts';
 import { clusterRows, nodeRow } from '../../instances/node-rows.ts';
 import { readyView } from '../../instances/ready-view.ts';
@@ -46,14 +45,6 @@ export async function tableText(
   const titles = columns.map((column) => (typeof column === 'string' ? column : column.title).toUpperCase());
   const texts = rows.map((row) => row.map((cell) => safeLine(typeof cell === 'string' ? cell : cell.text)));
   return plainTable([titles, ...texts]);
-}
-
-/** Undefined unless the cluster is secured with `--user` or `--tls`. */
-function clientAccessOf(cluster: Cluster): ClientAccess | undefined {
-  const access = clientSecurityOf(cluster);
-  if (access.users.length === 0 && !access.tls) return undefined;
-  const { layout, bootstrapServers, spec } = cluster;
-  return { ...access, directory: layout.directory, bootstrapServers, acls: spec.security?.acls === true };
 }
 
 /** Client configuration snippets for a secured cluster. */

@@ -20,6 +20,8 @@ import { hasLostData } from '../../../instances/lifecycle/stop.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { profileNames } from '../../../instances/profile-directory.ts';
 import { findInstanceIn, syncInstances } from '../../../instances/registry.ts';
+import type { StartupInfo } from '../../../instances/startup-info.ts';
+import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import type { StartEntryPoint } from '../../../node/options/table.ts';
 import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -29,7 +31,7 @@ import { getInstanceByName } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
-import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { type ConnectionDetails, currentInstanceName, startedResult } from '../../instances/started-result.ts';
 import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
 import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
@@ -46,10 +48,20 @@ function checkCanUnset(instance: LocalInstance | undefined, { unset = [] }: Flag
   throw usageError(`${instanceLabel(instance)} is running, so --unset needs a restart`, hintText`Run: [[${command}]]`);
 }
 
-function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): CommandResult<StartedEvent> {
+function resultOfStart(
+  name: string,
+  wasRunning: boolean,
+  details: ConnectionDetails,
+  io: CommandContext,
+): CommandResult<StartedEvent> {
   printStartHints(name, !wasRunning, io);
-  return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io);
+  return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io, details);
 }
+
+const detailsOf = (info: StartupInfo | undefined): ConnectionDetails => ({
+  ...info?.ready,
+  clientAccess: info?.clientAccess,
+});
 
 /** The first given option that a command does not take. */
 function firstUnsupportedFlag(command: StartEntryPoint | undefined, flags: ServeOptions): string | undefined {
@@ -78,8 +90,8 @@ async function startOne(
     throw usageError(`${flag} is for a single broker, and not for ${instanceLabel(instance)}`, hint);
   }
   const wasRunning = !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node));
-  await startInstance(instance, lifecycleOf(io, flags), { flags });
-  return resultOfStart(currentInstanceName(instance, io), wasRunning, io);
+  const announcement = await startInstance(instance, lifecycleOf(io, flags), { flags });
+  return resultOfStart(currentInstanceName(instance, io), wasRunning, detailsOf(announcement), io);
 }
 
 /** Starts a cluster, and creates it if needed. */
@@ -103,12 +115,14 @@ async function startManagedCluster(
   checkBrokerCount(directory, flags.brokers, io.env);
   if (flags.unset) checkCanUnset(findInstanceIn(directory, io.env), flags);
   const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
-  const { instance, runningBefore } = await startCluster(
+  const { cluster, instance, runningBefore } = await startCluster(
     { directory, name, extendsLastOptions: true },
     await context.resolveOptions(flags, () => directory),
     context,
   );
-  return resultOfStart(instance.name, runningBefore === instance.nodes.length, io);
+  const { clientAccessOf } = await import('../../instances/cluster-access.ts');
+  const details = { clientAccess: clientAccessOf(cluster), containers: containerAddressesOf(cluster.spec) };
+  return resultOfStart(instance.name, runningBefore === instance.nodes.length, details, io);
 }
 
 /** The hint for a new name that does not stand for a new broker. */
@@ -180,7 +194,7 @@ export async function start(
       { ...flags, ...(newName && { name: newName }) },
       lifecycleOf(io, flags),
     );
-    return resultOfStart(name, announcement.ready.wasRunning === true, io);
+    return resultOfStart(name, announcement.ready.wasRunning === true, detailsOf(announcement), io);
   }
   const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));
   let exitCode = 0;
