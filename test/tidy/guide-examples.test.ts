@@ -34,12 +34,7 @@ const OTHER_BLOCKS: Record<string, readonly string[]> = {
     'var lost =',
     'try (',
   ],
-  'other-languages.md': [
-    'ottla exec -- go test',
-    'ottla exec --user',
-    'ottla serve',
-    'OTTLA_USE=',
-  ],
+  'other-languages.md': ['ottla exec -- go test', 'ottla exec --user', 'ottla serve', 'OTTLA_USE='],
 };
 const GUIDES = readdirSync(join(repository, 'docs/guides'));
 const LANGUAGE_GUIDES = GUIDES.filter(

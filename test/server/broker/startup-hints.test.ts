@@ -51,10 +51,12 @@ const DAMAGE: Record<string, (directory: string) => void> = {
 /** Does what an error says, short of restoring a backup. */
 function follow(message: string, directory: string): void {
   const [, moved] = /.*\b[Mm]ove (.+?) away/.exec(message) ?? [];
+  const [, deleted] = / or delete (.+), which deletes all data/.exec(message) ?? [];
   const [, file] = /^(.+?) is damaged.*Then remove the file/.exec(message) ?? [];
   const [, directoryId] = /has (\S+)\. Write this id/.exec(message) ?? [];
   const paths = [
     moved === 'the directory' ? directory : (moved ?? []),
+    deleted ?? [],
     file ?? [],
     message.includes(`remove ${CHECKPOINT}`) ? join(directory, CHECKPOINT) : [],
   ].flat();

@@ -98,7 +98,7 @@ describe('a process has one KafkaError', () => {
       const require = createRequire(import.meta.url);
       const jest = require('ottla/jest');
       const { globalSetup, setupFiles } = jest.ottla();
-      const endRun = await require(globalSetup)();
+      const endRun = await require(globalSetup)({ testTimeout: 5000 });
       await require(setupFiles[0])();
       const own = await startBroker();
       for (const broker of [own, vitest.broker, jest.broker]) {

@@ -17,7 +17,9 @@ test.skipIf(!HAS_PTY)(
     expect(outputOf('ottla start')).toContain('ottla: broker 1 ready on 127.0.0.1:9092');
     expect(outputOf('kafka-console-consumer')).toMatch(/1\n2\n3\n/);
     expect(outputOf('ottla groups')).toMatch(/workers +classic +0 +0 +orders/);
-    expect(outputOf('ottla cluster up')).toContain('cluster ready on localhost:9092,localhost:9093,localhost:9094');
+    expect(outputOf('ottla start --brokers')).toContain(
+      'cluster ready on localhost:9092,localhost:9093,localhost:9094',
+    );
     // On a busy machine, the commands also say what they are waiting for, and then take that line back.
     const lasting = shownLines(outputs).map((line) => line.split('\x1b[K').at(-1) ?? '');
     const printed = lasting

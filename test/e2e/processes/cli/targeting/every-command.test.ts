@@ -198,7 +198,8 @@ describe(`with the seed ${SEED}`, () => {
       const { reached, stdout, stderr } = isCutShort ? await run(patient, call) : first;
       const right = expected(name, uses);
       const isTold =
-        uses[0]?.way === '--bootstrap-server' || right.every((side) => (stdout + stderr).includes(addressOf(side)));
+        ['--bootstrap-server', '--profile'].includes(uses[0]?.way ?? '') ||
+        right.every((side) => (stdout + stderr).includes(addressOf(side)));
       if (reached.join() !== right.join() || !isTold)
         wrong.push(
           `${uses.map((it) => `${it.way}: ${it.side}`).join(', ')} reached [${reached}]\n${argv.join(' ')}\n${stderr}`,

@@ -187,7 +187,10 @@ test('ports and properties can be changed while the cluster is stopped, and the 
   const port = await freePort();
   const change = ['--detach', '--port', String(port), '--override', 'num.partitions=6'];
   const rejected = await verb('start', ...change);
-  expect([rejected.code, rejected.stderr]).toEqual([1, expect.stringContaining('stop it first: ottla stop cluster')]);
+  expect([rejected.code, rejected.stderr]).toEqual([
+    1,
+    expect.stringMatching(/stop it first: ottla stop ottla-test-\S+\. /),
+  ]);
   await verb('stop');
   const { code, stderr } = await verb('start', ...change, '--override', 'num.partitons=6');
   expect([code, stderr.split('\n').map((line) => line.replace('ottla cluster: ', ''))]).toEqual([
