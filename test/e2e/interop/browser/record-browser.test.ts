@@ -215,7 +215,8 @@ describe.skipIf(isSkipped).each(IS_FULL_RUN ? ['broker', 'cluster', 'ottla ui'] 
       const page = await open('/?q=topic:million start:166000', 3000);
       await untilFirst(page, 996_000);
       expect(await walk(page, 'Newer')).toEqual({ seen: 4000, maxRows: 2000 });
-      await page.getByRole('searchbox').fill('topic:million key:0');
+      await page.getByRole('combobox', { name: 'Start' }).selectOption({ label: 'Newest' });
+      await page.getByRole('searchbox').fill('key:0');
       await untilFirst(page, 0);
     });
   },
