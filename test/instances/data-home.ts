@@ -97,9 +97,8 @@ export class DataHome {
     return { ...record, record, file: recordPath(directory, this.env) ?? '', run: () => registerNode(this.env, node) };
   }
 
-  /** A stopped cluster with SASL in `disk/NAME`, with ports 7001 and 7002. */
-  addCluster(name: string) {
-    const directory = this.path(`disk/${name}`);
+  /** A stopped cluster with SASL, on ports 7001 and 7002. */
+  addCluster(name: string, directory = this.path(`disk/${name}`)) {
     const layout = new ClusterLayout(directory, nodeFileSystem);
     const shared = { roles: ['broker', 'controller'], host: '127.0.0.1', isInitialVoter: true } as const;
     const spec: ClusterSpec = {

@@ -1,5 +1,5 @@
 /** Goal: the setups for vitest and jest raise only the timeouts that the user has not set. */
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { jestTimeoutMs, recordJestTimeout, vitestTimeouts } from '../../src/testing/setups/timeouts.ts';
 
 test('vitest keeps a configured timeout, even its own default or none', () => {
@@ -12,5 +12,12 @@ test('jest gets a timeout only when its config has none', () => {
   recordJestTimeout({});
   expect(jestTimeoutMs()).toBe(30_000);
   recordJestTimeout({ testTimeout: 5000 });
+  expect(jestTimeoutMs()).toBeUndefined();
+});
+
+test("jest keeps the timeout that a preset's setup file has set", () => {
+  vi.stubEnv('OTTLA_SUITE_JEST_TIMEOUT', 'default');
+  vi.stubGlobal(Symbol.for('TEST_TIMEOUT_SYMBOL'), 60_000);
+  onTestFinished(() => void vi.unstubAllGlobals());
   expect(jestTimeoutMs()).toBeUndefined();
 });

@@ -67,3 +67,9 @@ test('a string with the text of a hint has no command', () => {
   const text = hintText`Then: [[ottla stop]]`.toString();
   expect(layOutMessage(text, 80)).toBe('Then: ottla stop');
 });
+
+test('a command and the text after it keep the indentation of their line', () => {
+  expect(layOutMessage(hintText`Down\n  Run: [[ottla start]]. Or wait.`, 80)).toBe(
+    'Down\n  Run:\n    ottla start\n  Or wait.',
+  );
+});

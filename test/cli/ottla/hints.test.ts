@@ -1,7 +1,14 @@
 /** Goal: help and hints teach one way to run an instance, and a pasted hint reaches the cluster that was meant. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { replacementHint } from '../../../src/cli/instances/resize-hints.ts';
+import { COMPOSE_EXEC_HINT, notFoundHint } from '../../../src/cli/ottla/exec/hints.ts';
 import { startBroker } from '../../../src/index.ts';
 import { clusterCommand } from '../../../src/instances/cluster-command.ts';
+import { clusterEnvironment } from '../../../src/instances/context.ts';
+import { Cluster } from '../../../src/local/cluster/cluster.ts';
+import { recoveryCommand } from '../../../src/local/cluster/faults/recovery-command.ts';
+import { requireDefaultDirectory } from '../../../src/local/cluster/layout.ts';
 import { DataHome } from '../../instances/data-home.ts';
 import { ottla } from '../../support/ottla.ts';
 
@@ -60,4 +67,53 @@ test('the only cluster needs no name at a terminal, except to delete it or while
   expect(await stderrOf('kill 1', true, { OTTLA_PROFILE: 'shop' })).toContain('ottla cluster kill 1 --name lab\n');
   expect(await stderrOf('purge --yes', true)).toContain('ottla cluster purge --name lab\n');
   expect(home.names().sort()).toEqual(['lab', 'shop']);
+});
+
+test('of several clusters, the one in the directory is suggested', () => {
+  const home = new DataHome();
+  const directories = ['lab', 'shop'].map((name) => home.addCluster(name).directory);
+  expect(directories.map((it) => clusterCommand(it, ['stop'], home.env))).toEqual([
+    'ottla stop lab',
+    'ottla stop shop',
+  ]);
+});
+
+test('the recovery command for a cluster in the data home has its name', () => {
+  const home = new DataHome();
+  const { directory } = home.addCluster('lab', join(requireDefaultDirectory('clusters', home.env), 'lab'));
+  const cluster = Cluster.open(directory, clusterEnvironment(home.context()));
+  expect(recoveryCommand(cluster, [2], home.env)).toBe('ottla cluster start 2 --name lab');
+  expect(recoveryCommand(cluster, [1, 2], home.env)).toBe('ottla start lab');
+});
+
+test('the recovery command for a cluster elsewhere has its size and directory', () => {
+  const home = new DataHome();
+  const cluster = Cluster.open(home.addCluster('lab').directory, clusterEnvironment(home.context()));
+  expect(recoveryCommand(cluster, [1, 2], home.env)).toMatch(/^ottla start --brokers 2 --data-dir .*disk.lab/);
+});
+
+test.each([
+  [1, 'ottla start --name single'],
+  [3, 'ottla start cluster-3 --brokers 3'],
+])('the replacement with %i brokers for an instance on other ports gets a new name', (brokers, command) => {
+  const home = new DataHome();
+  home.addCluster('lab');
+  expect(replacementHint(home.instance('lab'), brokers, home.env).toString()).toContain(
+    `: ottla stop lab && ${command}`,
+  );
+});
+
+test.each([
+  ['compose.yml', 'ottla compose -f compose.yml up -d'],
+  ['--name cluster', 'ottla start --brokers 3'],
+])('at a terminal, "start %s" suggests "%s" instead of creating a broker', async (args, command) => {
+  const home = new DataHome();
+  // With a missing file, a failure of this test leaves no broker running.
+  const options = { env: home.env, terminal: true, args: ['--config', home.path('missing')] };
+  expect((await ottla(`start ${args}`, options)).stderr).toContain(command);
+});
+
+test('exec suggests compose exec only when a shell or a Kafka tool follows the unknown command', () => {
+  const args = ['sh', '/bin/bash', 'kafka-topics', 'publish', 'test.sh'];
+  expect(args.filter((arg) => notFoundHint('kafka', [arg]) === COMPOSE_EXEC_HINT)).toEqual(args.slice(0, 3));
 });

@@ -145,3 +145,9 @@ test.each<[string, Partial<TerminalFlags>, boolean]>([
   startProgress(io, { label: 'Deleting' }).stop();
   expect(io.delaysMs.length > 0).toBe(isShown);
 });
+
+test('a pipe gets no status line', () => {
+  const pipe = new PassThrough();
+  statusLine(pipe, [])('Waiting');
+  expect(pipe.read()).toBeNull();
+});

@@ -204,7 +204,7 @@ export class Quorum {
     return [...this.nodes.values()].filter((node) => node.raft !== undefined);
   }
 
-  start(id: number): RaftNode {
+  start(id: number, clusterId: string = CLUSTER_ID): RaftNode {
     const node = this.node(id);
     node.process = new ProcessClock(this.clock);
     node.listener = new RecordingListener();
@@ -214,7 +214,7 @@ export class Quorum {
     const raft = new RaftNode({
       nodeId: id,
       directoryId: node.directoryId,
-      clusterId: CLUSTER_ID,
+      clusterId,
       directory: DIRECTORY,
       config: this.config,
       canBecomeVoter: node.canBecomeVoter,

@@ -505,3 +505,12 @@ describe('DescribeQuorum', () => {
     );
   });
 });
+
+test('a voter with another cluster id logs which data directory to delete', () => {
+  const lines: string[] = [];
+  const quorum = new Quorum({ seed: 7, voters: 3, logger: (_, line) => lines.push(line) });
+  quorum.start(1);
+  quorum.start(2, 'other');
+  quorum.clock.runFor(5000);
+  expect(lines.find((line) => line.includes('has cluster.id=other'))).toContain('stop it and delete /data, which');
+});

@@ -101,6 +101,13 @@ describe('format', () => {
     expect(stderr).not.toContain(empty);
   });
 
+  test('an invalid cluster.id does not name a directory of the given cluster for deletion', async () => {
+    await format(writeConfig(`log.dirs=${directory}/a`), '--standalone');
+    await runCaptured(tool, ['format', '-t', 'other', '-c', writeConfig(`log.dirs=${directory}/b`), '-s']);
+    const { stderr } = await format(writeConfig(`log.dirs=${directory}/a,${directory}/b`), '--standalone');
+    expect(stderr).toContain(`delete ${join(directory, 'b')}, which`);
+  });
+
   test('with a static quorum, the snapshot has neither a kraft version nor voters', async () => {
     const result = await format(writeConfig('controller.quorum.voters=1@localhost:19093'));
     expect(result.stdout).toContain(`Formatting metadata directory ${directory}/data with`);

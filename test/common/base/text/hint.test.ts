@@ -12,6 +12,7 @@ import {
   type Message,
   partsOf,
   safeMessage,
+  uniqueMessages,
 } from '../../../../src/common/base/text/hint.ts';
 import { rejectionError } from '../../../../src/instances/error.ts';
 import { nodeExitError } from '../../../../src/local/cluster/processes/exit-error.ts';
@@ -49,4 +50,8 @@ test.each([
 
 test('an overwritten error.message wins', () => {
   expect(hintedMessageOf(Object.assign(usageError(START), { message: 'other' }))).toBe('other');
+});
+
+test('hints with the same text count as one, which keeps its command', () => {
+  expect(uniqueMessages([START, 'other', hintText`${START}`])).toEqual([START, 'other']);
 });
