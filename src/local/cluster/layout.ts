@@ -302,9 +302,11 @@ export class ClusterLayout {
   /** Throws ClusterError when there is no cluster. */
   checkExists(): void {
     if (this.exists()) return;
+    const isDefault = this.directory === defaultDirectory('cluster', process.env);
+    const command = suggestedCommand('ottla start --brokers 3', isDefault ? [] : ['--data-dir', this.directory]);
     throw hintedError(
       NotFoundError,
-      hintText`there is no cluster in ${this.directory}; start one with: [[ottla start --brokers 3]]`,
+      hintText`there is no cluster in ${this.directory}; start one with: [[${command}]]`,
     );
   }
 

@@ -100,14 +100,14 @@ function* clientFindings(kind: ClientProblemKind, context: RuleContext): Generat
 }
 
 /** Undefined when the finding about another problem has the same fix. */
-function fixFor(problem: ClientProblem, all: readonly ClientProblem[], { prefix, cluster }: RuleContext) {
+function fixFor(problem: ClientProblem, all: readonly ClientProblem[], { prefix }: RuleContext) {
   const { denied, quota, leniency, isAddressLocal } = problem.subject;
   const fix = (suggestion: OptionalSuggestion, hint?: string) => ({ suggestion, hint });
   if (denied !== undefined) {
     const found = aclFor(problem, denied, all);
     return found && fix(suggest('To grant the permission', grantCommand(found.acl, prefix)), found.hint);
   }
-  const start = `${prefix.command} start${cluster.nodes.size > 1 ? ` --brokers ${cluster.nodes.size}` : ''} --containers`;
+  const start = `${prefix.command} start NAME --containers`;
   if (isAddressLocal) return fix(suggest('To start ottla with an address for containers', start), CONTAINER_HINT);
   return fix(suggest('To raise the quota tenfold', quota && raiseQuota(prefix, quota)), leniency && LENIENCY_HINT);
 }

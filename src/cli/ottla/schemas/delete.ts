@@ -10,7 +10,7 @@ import type { CommandResult } from '../../framework/render.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import { missingError } from './missing.ts';
 import { registryOptions, requireSubject, type SchemaVersionOptions, versionOptions } from './options.ts';
-import { changeFailure, withRegistry } from './session.ts';
+import { changeFailure, suggestOnRegistry, withRegistry } from './session.ts';
 
 const REFERENCE_EXISTS = 42206;
 
@@ -29,7 +29,7 @@ interface Deletion extends OutcomeFields {
 }
 
 /** The versions to delete, and those among them that are not soft-deleted yet. `latest` is pinned, so that both requests mean one version. */
-async function versionsOf(client: SubjectsClient, subject: string, options: DeleteOptions) {
+async function versionsOf(client: SubjectsClient, subject: string, options: DeleteOptions, listCommand: string) {
   const requestedVersion = options.version ?? options.schemaVersion;
   const lookUp = (withDeleted: boolean) =>
     ignoreNotFound(
@@ -39,7 +39,8 @@ async function versionsOf(client: SubjectsClient, subject: string, options: Dele
     );
   const active = (await lookUp(false)) ?? [];
   const versions = options.permanent && requestedVersion !== 'latest' ? ((await lookUp(true)) ?? active) : active;
-  if (versions.length === 0 && !options.ifExists) throw await missingError(client, subject, requestedVersion);
+  if (versions.length === 0 && !options.ifExists)
+    throw await missingError(client, listCommand, subject, requestedVersion);
   const version = requestedVersion === 'latest' ? (active[0] ?? 0) : requestedVersion;
   return { subject, version, versions, hasActive: active.length > 0 };
 }
@@ -74,9 +75,10 @@ export const remove = defineCommand({
   run: (names, options: DeleteOptions, io) =>
     withRegistry(options, io, 'change', async (client): Promise<CommandResult<Deletion[]>> => {
       const permanent = options.permanent === true;
+      const listCommand = suggestOnRegistry(options, io);
       const planned = [];
       for (const name of new Map(names.map((one) => [client.fullName(one), one])).values())
-        planned.push(await versionsOf(client, requireSubject(name), options));
+        planned.push(await versionsOf(client, requireSubject(name), options, listCommand));
       const json: Deletion[] = [];
       const text: string[] = [];
       const errors: CommandError[] = [];
@@ -105,6 +107,7 @@ export const remove = defineCommand({
             thrown,
             item,
             isSoftDeleted ? 'deleted permanently, after its soft deletion' : 'deleted',
+            listCommand,
             await referrersHint(client, thrown, subject, versions),
           );
           const outcome = isSoftDeleted ? 'unknown' : fields.outcome;

@@ -15,6 +15,7 @@ export async function similarSubject(client: SubjectsClient, subject: string): P
 /** The error for a subject or a version that does not exist. It names those that do. */
 export async function missingError(
   client: SubjectsClient,
+  listCommand: string,
   subject: string,
   version?: number | 'latest',
 ): Promise<CommandError> {
@@ -29,6 +30,6 @@ export async function missingError(
   const similar = await similarSubject(client, subject);
   return notFound(
     `there is no subject ${subject}`,
-    similar ? `Did you mean ${similar}?` : hintText`For a list, run: [[ottla schemas]]`,
+    similar ? `Did you mean ${similar}?` : hintText`For a list, run: [[${listCommand}]]`,
   );
 }

@@ -21,7 +21,7 @@ import {
   type SchemaVersionOptions,
   versionOptions,
 } from './options.ts';
-import { withRegistry } from './session.ts';
+import { suggestOnRegistry, withRegistry } from './session.ts';
 
 interface SubjectRow {
   readonly subject: string;
@@ -34,15 +34,14 @@ interface SubjectRow {
   readonly error?: string;
 }
 
-const NO_SUBJECTS = hintText`There are no subjects. To register a schema: [[ottla schemas create SUBJECT FILE]]\n`;
 /** The width at which a schema in JSON is wrapped, also in a pipe. */
 const SCHEMA_COLUMNS = 100;
 
-async function latestOfNamed(client: SubjectsClient, names: readonly string[]) {
+async function latestOfNamed(client: SubjectsClient, names: readonly string[], listCommand: string) {
   const latest = await client.latestOf(names);
   for (const name of names) {
     const found = latest.get(name);
-    if (found instanceof RegistryError && found.status === 404) throw await missingError(client, name);
+    if (found instanceof RegistryError && found.status === 404) throw await missingError(client, listCommand, name);
     // Only the list can still show that an unreadable subject exists.
     if (
       found instanceof Error &&
@@ -63,11 +62,12 @@ async function latestOfMatching(client: SubjectsClient, patterns: readonly strin
   return [...latest, ...(await latestOf(rest))];
 }
 
-async function rowsOf(client: SubjectsClient, names: readonly string[]): Promise<SubjectRow[]> {
+async function rowsOf(client: SubjectsClient, names: readonly string[], listCommand: string): Promise<SubjectRow[]> {
   const [named, matching] = await Promise.all([
     latestOfNamed(
       client,
       names.filter((name) => !isPattern(name)),
+      listCommand,
     ),
     latestOfMatching(client, names.length === 0 ? ['*'] : names.filter(isPattern)),
   ]);
@@ -91,7 +91,9 @@ export const list = defineCommand({
   watch: true,
   json: 'document',
   async run(names, options: RegistryUrlOptions, io) {
-    const rows = await withRegistry(options, io, 'read', (client) => rowsOf(client, names));
+    const rows = await withRegistry(options, io, 'read', (client) =>
+      rowsOf(client, names, suggestOnRegistry(options, io)),
+    );
     const cells = rows.map(({ subject, version, id, type }) => [
       subject,
       ...[version, id, type].map((it) => String(it ?? '-')),
@@ -99,7 +101,11 @@ export const list = defineCommand({
     const unreadable = rows.filter(({ error }) => error !== undefined);
     const columns = io.terminal.stdout ? io.columns : undefined;
     const note = `Unknown for ${formatList(unreadable, ({ subject }) => subject)}: ${unreadable[0]?.error}`;
-    const whenEmpty = names.length === 0 ? NO_SUBJECTS : 'No subject matches.\n';
+    const create = suggestOnRegistry(options, io, 'ottla schemas create SUBJECT FILE');
+    const whenEmpty =
+      names.length === 0
+        ? hintText`There are no subjects. To register a schema: [[${create}]]\n`
+        : 'No subject matches.\n';
     return {
       json: rows,
       view: () => (rows.length === 0 ? '' : terminalTable(['Subject', 'Version', 'ID', 'Type'], cells, columns)),
@@ -123,7 +129,7 @@ export const get = defineCommand({
     withRegistry(options, io, 'read', async (client) => {
       const [subject, version] = [requireSubject(subjectArg), options.version ?? options.schemaVersion ?? 'latest'];
       const found = await ignoreNotFound(client.version(subject, version));
-      if (found === undefined) throw await missingError(client, subject, version);
+      if (found === undefined) throw await missingError(client, suggestOnRegistry(options, io), subject, version);
       const { schema, type, id, references } = found;
       const json: SubjectVersion = { subject: found.subject, version: found.version, id, type, schema, references };
       if (io.output === 'json') return { json };

@@ -26,7 +26,7 @@ import { checkImportPaths } from '../../serde/schema-sources.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import { similarSubject } from './missing.ts';
 import { FILE_ARGUMENTS, fileOptions, requireSubject, type SchemaFileCliOptions } from './options.ts';
-import { changeFailure, INVALID_SCHEMA, registryFailure, withRegistry } from './session.ts';
+import { changeFailure, INVALID_SCHEMA, registryFailure, suggestOnRegistry, withRegistry } from './session.ts';
 
 const CONFLICT = 409;
 
@@ -132,6 +132,7 @@ function isCreated({ existing, latest, lookupError }: PlannedSchema, version: nu
 async function registerAll(
   client: SubjectsClient,
   planned: readonly PlannedSchema[],
+  listCommand: string,
 ): Promise<CommandResult<Registration[]>> {
   const [first, ...later] = planned.filter(({ existing }) => existing === undefined);
   // A later rejection would leave the earlier registrations behind.
@@ -160,7 +161,7 @@ async function registerAll(
           await rejectIncompatible(client, schema);
         if (thrown.status === CONFLICT) throw incompatibilityError({ ...schema, problems: [thrown.message] });
       }
-      const { error, fields } = await changeFailure(thrown, `${file} (subject ${subject})`, 'registered');
+      const { error, fields } = await changeFailure(thrown, `${file} (subject ${subject})`, 'registered', listCommand);
       if (schema === first && schema.lookupError !== undefined && fields.outcome === 'refused') throw thrown;
       json.push({
         subject,
@@ -194,7 +195,7 @@ export const create = defineCommand({
   async run(args, options: SchemaFileCliOptions, io) {
     const ordered = await readSchemaFiles(args, options, io);
     return withRegistry(options, io, 'change', async (client) =>
-      registerAll(client, await planRegistration(client, ordered)),
+      registerAll(client, await planRegistration(client, ordered), suggestOnRegistry(options, io)),
     );
   },
 });

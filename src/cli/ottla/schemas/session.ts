@@ -23,6 +23,7 @@ import {
   type RegistryUsage,
 } from '../../serde/broker-registry.ts';
 import { parseRegistryUrls, registryOf } from '../../serde/registry-access.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { findTarget, settingsOf } from '../../targeting/target.ts';
 import type { OutcomeFields } from '../admin/changes.ts';
 import type { RegistryUrlOptions } from './options.ts';
@@ -58,18 +59,28 @@ export async function registryFailure(error: unknown, isChange = false): Promise
   return new CommandError(code, safeLine(error.message.replace(/\.$/, '')), { outcome });
 }
 
+/** A command for a hint, with the options that reach the same registry. It does not repeat a URL with credentials. */
+export function suggestOnRegistry(
+  { schemaRegistry: url }: RegistryUrlOptions,
+  io: CommandContext,
+  command = 'ottla schemas list',
+): string {
+  return suggestOnTarget(io, command, url === undefined ? [] : ['--schema-registry', url.includes('@') ? 'URL' : url]);
+}
+
 /** The error and the JSON fields for a change that has failed. */
 export async function changeFailure(
   thrown: unknown,
   item: string,
   pastTense: string,
+  listCommand: string,
   fixHint?: string,
 ): Promise<{ error: CommandError; fields: OutcomeFields }> {
   const { code, message, details } = await registryFailure(thrown, true);
   const { outcome = 'refused' } = details;
   const summary =
     outcome === 'refused' ? `${item} was not ${pastTense}` : `it is unknown whether ${item} was ${pastTense}`;
-  const hint = outcome === 'unknown' ? hintText`Before you repeat it, check with: [[ottla schemas list]]` : fixHint;
+  const hint = outcome === 'unknown' ? hintText`Before you repeat it, check with: [[${listCommand}]]` : fixHint;
   const error = new CommandError(code, safeLine(`${summary}: ${message}`), { hint });
   return {
     error,
