@@ -96,7 +96,7 @@ function formattedDirectories({ config, clusterId }: FormatPlan): string[] {
       throw new JavaException(
         'java.lang.RuntimeException',
         `Invalid cluster.id in: ${path}. Expected ${clusterId}, but read ${storedId}. ` +
-          `To keep the data, use that id. For a new cluster, ${deleteDataAdvice(stale)}.`,
+          `To keep the data, start the node without formatting. For a new cluster, ${deleteDataAdvice(stale)}.`,
       );
     }
     const nodeId = properties.get('node.id');

@@ -87,8 +87,8 @@ describe('format', () => {
     const other = await runCaptured(tool, ['format', '-t', 'other', '-c', config, '-s', '-g']);
     expect(other.stderr).toBe(
       `Exception in thread "main" java.lang.RuntimeException: Invalid cluster.id in: ${join(directory, 'data/meta.properties')}. ` +
-        `Expected other, but read ${CLUSTER_ID}. To keep the data, use that id. ` +
-        `For a new cluster, delete ${join(directory, 'data')}, which deletes all data there.\n`,
+        `Expected other, but read ${CLUSTER_ID}. To keep the data, start the node without formatting. ` +
+        `For a new cluster, delete ${join(directory, 'data')}, which deletes all data there, and any other files.\n`,
     );
   });
 

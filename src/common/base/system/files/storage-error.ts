@@ -19,5 +19,5 @@ export function storageError(directory: string, error: unknown): KafkaError {
 
 /** Ends a sentence about data directories with another cluster id. */
 export function deleteDataAdvice(directories: readonly string[]): string {
-  return `delete ${directories.join(' and ')}, which deletes all data there`;
+  return `delete ${directories.join(' and ')}, which deletes all data there, and any other files`;
 }
