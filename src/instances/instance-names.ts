@@ -132,7 +132,7 @@ export function directoryOfCluster(
 export function corruptRecordWarnings(env: NodeJS.ProcessEnv): string[] {
   return corruptRecordFiles(env).map((file) =>
     safeLine(
-      `The instance record ${file} is damaged. Start its instance with --name, --data-dir and all its options, or delete the file.`,
+      `The instance record ${file} is damaged. Start its instance with its name, --create, --data-dir and all its options, or delete the file.`,
     ),
   );
 }

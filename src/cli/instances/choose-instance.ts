@@ -34,7 +34,7 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
   const nearest = name === '' ? undefined : closestName(name, names);
   const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
   const fallbackHint = isNodeId
-    ? hintText`For one node of a cluster, run: [[ottla cluster stop ${name}]], or: [[ottla cluster start ${name}]]`
+    ? hintText`To start one node of a cluster: [[ottla cluster start ${name}]]. To stop it: [[ottla cluster stop ${name}]]`
     : (customHint ?? `Instances: ${namesOf(all) || 'none'}`);
   const hint =
     nearest === undefined || isNodeId ? fallbackHint : joinMessages([`Did you mean ${nearest}?`, customHint], ' ');

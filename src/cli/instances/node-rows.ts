@@ -1,17 +1,15 @@
 /** The rows of the node table for a local instance, the same for every command. */
 
-import { attempt } from '../../common/base/errors.ts';
 import { plural } from '../../common/base/text/counts.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
-import { clusterEnvironment } from '../../instances/context.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../instances/instance.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
-import { Cluster } from '../../local/cluster/cluster.ts';
 import { recoveryCommand } from '../../local/cluster/faults/recovery-command.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import { type ClusterStatus, clusterStatus, type NodeStatus } from '../../local/cluster/status.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { NodeRow } from '../terminal/node-table.ts';
+import { managedClusterOf } from './cluster-access.ts';
 
 /** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
 function stateOf({ state, isFenced, diskTrouble, cutOffFrom }: NodeStatus): string {
@@ -45,12 +43,6 @@ export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): 
 /** The rows for a terminal. They have no counts when no broker has responded. */
 export function clusterRows({ nodes }: ClusterStatus): NodeRow[] {
   return nodes.map((status) => nodeRow(status, status.isFenced !== undefined));
-}
-
-/** Undefined unless `ottla cluster` has created the instance, and its files can be read. */
-function managedClusterOf(instance: LocalInstance, io: CommandContext): Cluster | undefined {
-  const [managed] = instance.kind === 'cluster' && !instance.isMissing ? clustersOf(instance) : [];
-  return managed && attempt(() => Cluster.open(managed.path, clusterEnvironment(io)));
 }
 
 /** @param brokerRows what a client sees; needed only for an instance that `ottla cluster` has not created */

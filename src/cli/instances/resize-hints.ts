@@ -8,15 +8,22 @@ import { attempt } from '../../common/base/errors.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
+import {
+  DEFAULT_BROKER,
+  DEFAULT_CLUSTER,
+  hasProcessOf,
+  instanceLabel,
+  isAlive,
+  isEphemeral,
+} from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
 import { localInstances } from '../../instances/instances.ts';
-import { profileNames, selectionOrigin } from '../../instances/profile-directory.ts';
+import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import { syncInstances } from '../../instances/registry.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
-import { sharesAddress } from '../targeting/local-default.ts';
+import { localClusters, sharesAddress } from '../targeting/local-default.ts';
 import { otherSelectedInstance, selectedInstance } from './choose-instance.ts';
 
 const DEFAULT_ADDRESS = 'localhost:9092';
@@ -49,7 +56,7 @@ function replacementFor(from: LocalInstance, brokers: number, all: readonly Loca
   const usesDefaults =
     sharesAddress(DEFAULT_ADDRESS, from.bootstrapServers ?? '') && all.every(({ name }) => name !== defaultName);
   const name = usesDefaults ? defaultName : unusedName(sizedName, all, env);
-  if (brokers === 1) return { name, line: usesDefaults ? 'ottla start' : `ottla start --name ${name}` };
+  if (brokers === 1) return { name, line: usesDefaults ? 'ottla start' : `ottla start ${name} --create` };
   return { name, line: `ottla start${usesDefaults ? '' : ` ${name}`} --brokers ${brokers}` };
 }
 
@@ -145,8 +152,21 @@ export function previousTopicsHint(
   return hintText`The earlier topics at this address are in ${instanceLabel(previous)}, which is stopped. To go back: [[${switchBackCommand}]]`;
 }
 
+/** On a terminal, the label of the instance that commands without an address or profile reach, unless it is this one. */
+function otherDefaultTarget(
+  started: LocalInstance,
+  all: readonly LocalInstance[],
+  { env, terminal }: CommandContext,
+): string | undefined {
+  if (!terminal.stderr || selectedProfile(env) || env['OTTLA_BOOTSTRAP_SERVERS'] || env['OTTLA_COMMAND_CONFIG'])
+    return undefined;
+  const broker = localClusters(env)[0]?.[0];
+  const target = broker && all.find((instance) => hasProcessOf(instance, broker));
+  return target === undefined || target === started ? undefined : instanceLabel(target);
+}
+
 /**
- * After a start, prints hints if a stopped instance at the same address has topics, or if another instance is selected.
+ * After a start, prints hints if a stopped instance at the same address has topics, or if commands use another instance.
  */
 export function printStartHints(name: string, isFresh: boolean, io: CommandContext): void {
   const all = localInstances(io.env);
@@ -159,7 +179,9 @@ export function printStartHints(name: string, isFresh: boolean, io: CommandConte
     selectionOrigin(io.env) === 'OTTLA_PROFILE'
       ? `set OTTLA_PROFILE=${name}`
       : hintText`run: [[ottla profile use ${name}]]`;
-  const selectionHint =
-    selected && hintText`Commands use the selected ${instanceLabel(selected)}. To use "${name}", ${hint}`;
+  const target = selected
+    ? `the selected ${instanceLabel(selected)}`
+    : attempt(() => otherDefaultTarget(started, all, io));
+  const selectionHint = target && hintText`Commands use ${target}. To use "${name}", ${hint}`;
   for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(hintText`${line}\n`);
 }

@@ -1,18 +1,19 @@
 import { type ClientAccess, securityText } from '../../instances/client-access.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { instanceLabel, KIND_TEXT } from '../../instances/instance.ts';
+import { instanceLabel, isManagedCluster, KIND_TEXT } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
 import { statusOf } from '../../instances/lifecycle/status.ts';
-import type { ContainerAddresses } from '../../local/cluster/container-addresses.ts';
+import type { StartupInfo } from '../../instances/startup-info.ts';
+import { type ContainerAddresses, containerAddressesOf } from '../../local/cluster/container-addresses.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { type CommandResult, messageText } from '../framework/render.ts';
 import { getInstanceByName } from './choose-instance.ts';
 import { containersText } from './container-access.ts';
 import { readyView } from './ready-view.ts';
 
-/** What clients need besides the bootstrap servers. Only a start knows it. */
-export interface ConnectionDetails {
+/** What clients need besides the bootstrap servers. */
+interface ConnectionDetails {
   readonly clientAccess?: ClientAccess | undefined;
   readonly registryUrl?: string | undefined;
   readonly containers?: ContainerAddresses | undefined;
@@ -24,18 +25,31 @@ export interface StartedEvent extends InstanceStatus {
   readonly wasRunning: boolean;
 }
 
+/** A cluster has them in its directory, and a single broker reports them when it starts. */
+async function connectionDetails(
+  instance: LocalInstance,
+  info: StartupInfo | undefined,
+  io: CommandContext,
+): Promise<ConnectionDetails> {
+  if (!isManagedCluster(instance)) return { ...info?.ready, clientAccess: info?.clientAccess };
+  const { clientAccessOf, managedClusterOf } = await import('./cluster-access.ts');
+  const cluster = managedClusterOf(instance, io);
+  return cluster ? { clientAccess: clientAccessOf(cluster), containers: containerAddressesOf(cluster.spec) } : {};
+}
+
 /**
  * The command result for a local broker or cluster that was started. Reloads it, because its addresses may have
  * changed.
  */
-export function startedResult(
+export async function startedResult(
   name: string,
   verb: 'Started' | 'Restarted' | 'Already running:',
   wasRunning: boolean,
   io: CommandContext,
-  { clientAccess, registryUrl, containers }: ConnectionDetails = {},
-): CommandResult<StartedEvent> {
+  info: StartupInfo | undefined,
+): Promise<CommandResult<StartedEvent>> {
   const instance = getInstanceByName(name, localInstances(io.env));
+  const { clientAccess, registryUrl, containers } = await connectionDetails(instance, info, io);
   const status = statusOf(instance);
   const { bootstrapServers, url, commandConfig } = status;
   const json = { event: 'ready', ...status, wasRunning } as const;

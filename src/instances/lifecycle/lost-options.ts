@@ -31,7 +31,7 @@ export function lostOptionsOf(
 
 export function lostOptionsError(message: string, name: string, node: InstanceNode | undefined): InstanceError {
   const dataArgs = node?.entry?.isEphemeral ? ['--ephemeral'] : ['--data-dir', node?.dataDirs.join(',') || 'DIR'];
-  const command = suggestedCommand('ottla start', ['--name', name, ...dataArgs]);
+  const command = suggestedCommand('ottla start', [name, '--create', ...dataArgs]);
   const stop =
     node && isAlive(node)
       ? hintText`Stop it${node.entry?.isEphemeral ? ', which deletes its data' : ''}: [[ottla stop ${name}]]. `

@@ -123,15 +123,15 @@ export async function restartInstance(
   instance: LocalInstance,
   context: LifecycleContext,
   ids?: readonly number[],
-): Promise<void> {
+): Promise<StartupInfo | undefined> {
   const starts = await prepare(instance, context, { ids }, true);
   if (selectNodes(ids, instance).some((node) => isAlive(node) && !hasLostData(node))) {
     checkControllers(instance, context);
     await settleAll(starts.map((start) => start.check()));
   }
-  await keepingUptime(instance, context.env, async () => {
+  return keepingUptime(instance, context.env, async () => {
     if (!(await stopInstance(instance, context, ids)))
       context.warn(`${instanceLabel(instance)} did not stop in time and was killed`);
-    await run(starts, instance, context);
+    return run(starts, instance, context);
   });
 }

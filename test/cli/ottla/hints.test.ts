@@ -17,7 +17,10 @@ test.each([
   ['reset billing', /: ottla groups reset billing --to start\n/],
   ['exec -it kafka /bin/sh', /: ottla compose exec SERVICE sh\n/],
   ['create cluster lab', /: ottla start --brokers 3 lab\n/],
-  ['start shop --port 0', /: ottla start --name shop --port 0\n/],
+  ['start shop --port 0', /: ottla start shop --create --port 0\n/],
+  ['start --name shop --config missing', /: ottla start shop --create --config missing\n/],
+  ['start shop lab --create', /--create is for one instance/],
+  ['cluster status --data-dir missing', /: ottla start --brokers 3 --data-dir .*missing/],
 ])('"%s" fails with the hint %s', async (line, hint) => {
   expect(await ottla(line, { env: new DataHome().env })).toMatchObject({
     code: 1,
@@ -39,6 +42,21 @@ test('a hint keeps the address, and names each config with the given prefix', as
   expect(await stderrOf('groups describe billing')).toContain(`ottla groups -b ${address}\n`);
   expect(await stderrOf('topics')).toContain(`ottla topics create NAME -b ${address}\n`);
   expect(await stderrOf('topics create t -c retention=1d')).toContain('Did you mean retention.ms or retention.bytes?');
+});
+
+test('a hint of ottla schemas keeps the registry, but no credentials', async () => {
+  await using broker = await startBroker({ page: true });
+  const { bootstrapServers: address } = broker;
+  const targets = [
+    [`-b ${address}`, `-b ${address}`],
+    [`--schema-registry http://${address}`, `--schema-registry http://${address}`],
+    [`--schema-registry http://alice:secret@${address}`, '--schema-registry URL'],
+  ];
+  for (const [given, suggested] of targets) {
+    expect((await ottla(`schemas list ${given}`)).stderr).toContain(`ottla schemas create SUBJECT FILE ${suggested}\n`);
+    for (const command of ['list', 'get', 'delete'])
+      expect((await ottla(`schemas ${command} orders ${given}`)).stderr).toContain(`ottla schemas list ${suggested}\n`);
+  }
 });
 
 test('a whole cluster is suggested by its name, and a node with ottla cluster', () => {
@@ -93,7 +111,7 @@ test('the recovery command for a cluster elsewhere has its size and directory', 
 });
 
 test.each([
-  [1, 'ottla start --name single'],
+  [1, 'ottla start single --create'],
   [3, 'ottla start cluster-3 --brokers 3'],
 ])('the replacement with %i brokers for an instance on other ports gets a new name', (brokers, command) => {
   const home = new DataHome();
@@ -105,7 +123,7 @@ test.each([
 
 test.each([
   ['compose.yml', 'ottla compose -f compose.yml up -d'],
-  ['--name cluster', 'ottla start --brokers 3'],
+  ['cluster --create', 'ottla start --brokers 3'],
 ])('at a terminal, "start %s" suggests "%s" instead of creating a broker', async (args, command) => {
   const home = new DataHome();
   // With a missing file, a failure of this test leaves no broker running.

@@ -1,23 +1,19 @@
 /** Goal: a start tells what clients need besides the address, and its piped stdout stays as released. */
 import { expect, test } from 'vitest';
 import { printResult } from '../../../src/cli/framework/render.ts';
-import { clientAccessOf } from '../../../src/cli/instances/cluster-access.ts';
 import { startedResult } from '../../../src/cli/instances/started-result.ts';
-import { clusterEnvironment } from '../../../src/instances/context.ts';
-import { Cluster } from '../../../src/local/cluster/cluster.ts';
-import { containerAddresses } from '../../../src/local/cluster/container-addresses.ts';
 import { DataHome } from '../../instances/data-home.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
-const CONTAINER_LINE = 'KAFKA_BOOTSTRAP_SERVERS: host.docker.internal:7003\n';
+const CONTAINER_LINE = 'KAFKA_BOOTSTRAP_SERVERS: host.docker.internal:7003,host.docker.internal:7004\n';
 
 async function printStart(isTerminal: boolean): Promise<TestIo> {
   const home = new DataHome();
-  const cluster = Cluster.open(home.addCluster('lab').directory, clusterEnvironment(home.context()));
+  const { layout, spec } = home.addCluster('lab');
+  layout.writeSpec({ ...spec, nodes: spec.nodes.map((node) => ({ ...node, containerPort: 7002 + node.id })) });
   const terminal = { stdin: false, stdout: isTerminal, stderr: isTerminal };
   const io = Object.assign(new TestIo(), { env: home.env, terminal });
-  const details = { clientAccess: clientAccessOf(cluster), containers: containerAddresses([7003], false, false) };
-  await printResult(io, startedResult('lab', 'Started', false, io, details));
+  await printResult(io, await startedResult('lab', 'Started', false, io, undefined));
   return io;
 }
 

@@ -119,7 +119,7 @@ test.each([
   ['create group g', 'ottla consume TOPIC -g g'],
   ['reset group g --to end', 'ottla groups reset g --to end'],
   ['cluster delete --name lab', 'ottla cluster purge --name lab'],
-  ['start two --port 24002', 'ottla start --name two --port 24002'],
+  ['start two --port 24002', 'ottla start two --create --port 24002'],
 ])('the hint for %s keeps what was typed', async (line, command) => {
   expect((await ottla(line)).stderr.replace(/\?\n$/, '\n')).toContain(` ${command}\n`);
 });

@@ -34,8 +34,8 @@ async function restartOne(
   }
   const context = createLifecycleContext(io);
   warnOfUnknownVariables(instance, options, context);
-  await restartInstance(instance, withUnsetVariables(context, options));
-  return startedResult(currentInstanceName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io);
+  const info = await restartInstance(instance, withUnsetVariables(context, options));
+  return startedResult(currentInstanceName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io, info);
 }
 
 export async function restart(

@@ -7,15 +7,16 @@ import { startOptions } from '../../instances/start-options.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { type UnsetFlag, unsetOption } from '../../instances/unset-option.ts';
 
-export const command = defineCommand<ServeOptions & UnsetFlag, StartedEvent>({
+export const command = defineCommand<ServeOptions & UnsetFlag & { readonly create?: true }, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
   description:
-    'An instance starts with the options that it had. Further ones add to them: see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; in a script, give it with --name.',
+    'An instance starts with the options that it had. Further ones add to them: see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
   arguments: { '[instance...]': 'Names from ottla ps (default: the default broker, which is created if needed)' },
   options: () => [
     option('-d, --detach'),
-    option('--name <instance>', 'Start this instance, and create it if needed', notEmpty),
+    option('--name <instance>', undefined, notEmpty),
+    option('--create', 'Create a broker if no instance has the name'),
     option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', integerInRange(1, 100)),
     storedAs('brokers', option('-n, --nodes <n>', undefined, integerInRange(1, 100))),
     unsetOption(),

@@ -21,7 +21,6 @@ import type { ServeOptions } from '../../../instances/options/broker-options.ts'
 import { profileNames } from '../../../instances/profile-directory.ts';
 import { findInstanceIn, syncInstances } from '../../../instances/registry.ts';
 import type { StartupInfo } from '../../../instances/startup-info.ts';
-import { containerAddressesOf } from '../../../local/cluster/container-addresses.ts';
 import type { StartEntryPoint } from '../../../node/options/table.ts';
 import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -31,7 +30,7 @@ import { getInstanceByName } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
-import { type ConnectionDetails, currentInstanceName, startedResult } from '../../instances/started-result.ts';
+import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
 import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
 import { reportError } from '../../runner/run-command.ts';
 import { argsWithout, withTypedArgs } from '../../runner/typed-args.ts';
@@ -48,20 +47,21 @@ function checkCanUnset(instance: LocalInstance | undefined, { unset = [] }: Flag
   throw usageError(`${instanceLabel(instance)} is running, so --unset needs a restart`, hintText`Run: [[${command}]]`);
 }
 
+/** A new instance beside others may come from a typo, and would look as if its topics were lost. */
+function announceIfNew(kind: string, name: string, before: readonly LocalInstance[], io: CommandContext): void {
+  if (io.terminal.stderr && before.length > 0 && withNamedNodes(before).every((other) => other.name !== name))
+    io.stderr.write(hintText`The ${kind} "${name}" is new. For the other instances, run: [[ottla ps]]\n`);
+}
+
 function resultOfStart(
   name: string,
   wasRunning: boolean,
-  details: ConnectionDetails,
+  info: StartupInfo | undefined,
   io: CommandContext,
-): CommandResult<StartedEvent> {
+): Promise<CommandResult<StartedEvent>> {
   printStartHints(name, !wasRunning, io);
-  return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io, details);
+  return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io, info);
 }
-
-const detailsOf = (info: StartupInfo | undefined): ConnectionDetails => ({
-  ...info?.ready,
-  clientAccess: info?.clientAccess,
-});
 
 /** The first given option that a command does not take. */
 function firstUnsupportedFlag(command: StartEntryPoint | undefined, flags: ServeOptions): string | undefined {
@@ -81,7 +81,7 @@ async function startOne(
   checkCanUnset(instance, flags);
   warnOfUnknownVariables(instance, flags, createLifecycleContext(io));
   const flag = firstUnsupportedFlag(undefined, flags);
-  if (flag !== undefined && isManagedCluster(instance)) return startManagedCluster(name, flags, io);
+  if (flag !== undefined && isManagedCluster(instance)) return startManagedCluster(name, flags, [instance], io);
   if (flag !== undefined && kind !== 'broker') {
     const hint =
       kind === 'compose'
@@ -91,13 +91,14 @@ async function startOne(
   }
   const wasRunning = !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node));
   const announcement = await startInstance(instance, lifecycleOf(io, flags), { flags });
-  return resultOfStart(currentInstanceName(instance, io), wasRunning, detailsOf(announcement), io);
+  return resultOfStart(currentInstanceName(instance, io), wasRunning, announcement, io);
 }
 
 /** Starts a cluster, and creates it if needed. */
 async function startManagedCluster(
   name: string | undefined,
   flags: Flags,
+  known: readonly LocalInstance[],
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const { dataDir, ...others } = flags;
@@ -115,14 +116,13 @@ async function startManagedCluster(
   checkBrokerCount(directory, flags.brokers, io.env);
   if (flags.unset) checkCanUnset(findInstanceIn(directory, io.env), flags);
   const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
-  const { cluster, instance, runningBefore } = await startCluster(
+  const { instance, runningBefore } = await startCluster(
     { directory, name, extendsLastOptions: true },
     await context.resolveOptions(flags, () => directory),
     context,
   );
-  const { clientAccessOf } = await import('../../instances/cluster-access.ts');
-  const details = { clientAccess: clientAccessOf(cluster), containers: containerAddressesOf(cluster.spec) };
-  return resultOfStart(instance.name, runningBefore === instance.nodes.length, details, io);
+  announceIfNew('cluster', instance.name, known, io);
+  return resultOfStart(instance.name, runningBefore === instance.nodes.length, undefined, io);
 }
 
 /** The hint for a new name that does not stand for a new broker. */
@@ -140,31 +140,26 @@ function otherMeaningHint(name: string, options: readonly string[], env: NodeJS.
 
 /** The hint for a name that no instance has. */
 function creationHint(name: string, names: readonly string[], io: CommandContext): Message | undefined {
-  const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach');
-  const hint = hintText`To create a broker with this name, run: [[${withTypedArgs(`start --name ${name}`, options)}]]`;
+  const options = argsWithout(io, ...names, '--name', `--name=${name}`, '-d', '--detach', '--create');
+  const hint = hintText`To create a broker with this name, run: [[${withTypedArgs(`start ${name} --create`, options)}]]`;
   return otherMeaningHint(name, options, io.env) ?? (INSTANCE_NAME.test(name) ? hint : undefined);
 }
 
 /**
  * True when a start creates a broker with this name. Scripts rely on the error for an unknown argument, as in
- * `ottla start shop || ottla serve -d --name shop --tls`, so they need `--name`. So does what may be a typo or a node ID.
+ * `ottla start shop || ottla serve -d --name shop --tls`, so they need `--create`. So does what may be a typo or a node ID.
  */
-function createsBroker(
-  name: string,
-  isNameOption: boolean,
-  all: readonly LocalInstance[],
-  io: CommandContext,
-): boolean {
+function createsBroker(name: string, isRequested: boolean, all: readonly LocalInstance[], io: CommandContext): boolean {
   const known = withNamedNodes(all).map((instance) => instance.name);
   if (known.includes(name) || !INSTANCE_NAME.test(name)) return false;
-  if (isNameOption) return name !== DEFAULT_CLUSTER;
+  if (isRequested) return name !== DEFAULT_CLUSTER;
   const isAmbiguous = /^\d+$/.test(name) || closestName(name, known) || otherMeaningHint(name, [], io.env);
   return canPrompt(io) && !isAmbiguous;
 }
 
 export async function start(
   args: readonly string[],
-  { name: nameOption, detach: _, ...flags }: Flags,
+  { name: nameOption, detach: _, create, ...flags }: Flags & { readonly create?: true },
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
   const all = syncInstances(io.env);
@@ -172,7 +167,8 @@ export async function start(
   const clusterFlag = firstUnsupportedFlag('serve', flags);
   if (clusterFlag !== undefined && names.length > 1)
     throw usageError(`${clusterFlag} is for one cluster`, 'Give one name, or none.');
-  if (clusterFlag !== undefined) return startManagedCluster(names[0], flags, io);
+  if (create && names.length > 1) throw usageError('--create is for one instance', 'Give one name.');
+  if (clusterFlag !== undefined) return startManagedCluster(names[0], flags, all, io);
   const directory = names.length === 0 && flags.dataDir ? realDirectory(resolve(io.cwd, flags.dataDir)) : undefined;
   const inDirectory = withNamedNodes(all).findLast(
     (instance) => instance.directory === directory && !instance.isMissing,
@@ -186,7 +182,7 @@ export async function start(
     io.stderr.write('A broker keeps its port until a start has another --port.\n');
   const newName =
     names.length === 1 && !hasCustomDirectory && !isNew
-      ? names.find((name) => createsBroker(name, name === nameOption, all, io))
+      ? names.find((name) => createsBroker(name, create === true, all, io))
       : undefined;
   if (hasCustomDirectory || isNew || newName !== undefined) {
     const { startQuietly } = await import('../../../instances/lifecycle/start-broker.ts');
@@ -194,7 +190,8 @@ export async function start(
       { ...flags, ...(newName && { name: newName }) },
       lifecycleOf(io, flags),
     );
-    return resultOfStart(name, announcement.ready.wasRunning === true, detailsOf(announcement), io);
+    announceIfNew('broker', name, all, io);
+    return resultOfStart(name, announcement.ready.wasRunning === true, announcement, io);
   }
   const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));
   let exitCode = 0;

@@ -104,9 +104,9 @@ function recordPath({ machine }: Run, instance: ModelInstance): string {
 const recoverBroker: Step = async (run, instance) => {
   const { name, setup, directory } = instance;
   const result = await run.machine.run([['ottla', isLive(instance) ? 'restart' : 'start', name]]);
-  expectFailure(result, setup === CLASSIC ? 'ottla start --name' : name);
+  expectFailure(result, setup === CLASSIC ? '--create' : name);
   if (setup.family === 'serve' && (setup.isInDataHome || isLive(instance)))
-    expect(result.stderr).toContain(`ottla start --name ${name} --data-dir ${directory}`);
+    expect(result.stderr).toContain(`ottla start ${name} --create --data-dir ${directory}`);
   if (setup.family === 'serve' && setup.isInDataHome && !isLive(instance))
     expectFailure(await run.machine.run([['ottla', 'serve', '-d', '--name', name]]), '--data-dir');
   if (isLive(instance)) {

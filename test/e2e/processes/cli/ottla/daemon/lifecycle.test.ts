@@ -2,7 +2,9 @@
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { recordPath } from '../../../../../../src/instances/instance-records.ts';
 import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
+import { enterShell } from '../../../../../support/in-process.ts';
 import { ottla } from '../../../../../support/ottla.ts';
 import { freePort, serve } from '../../../../../support/processes.ts';
 import { answerPrompts } from '../../../../../support/prompts.ts';
@@ -50,7 +52,34 @@ test('the default broker comes back with its options and variables, and new opti
   const { stdout } = await user.run('configs', '--describe', '--all', '--topic', 'orders');
   expect(stdout).toMatch(/ retention.ms=123456789 .* segment.bytes=2000000 /s);
   expect((await user.run('start', 'defualt')).stderr).toContain('Did you mean default?');
-  expect((await user.run('start', 'shop')).stderr).toContain('ottla start --name shop');
+  expect((await user.run('start', 'shop')).stderr).toContain('ottla start shop --create');
+});
+
+test('a terminal says when an instance is new, and when commands reach another one', async () => {
+  const atTerminal = (line: string) => {
+    // The nodes of a cluster inherit the variables of this process.
+    const leaveShell = enterShell({ env: user.env, cwd: user.directory });
+    return user.runAtTerminal(...line.split(' ')).finally(leaveShell);
+  };
+  await succeeds('start shop --create --port 0 --user alice:secret');
+  for (const line of ['start shpo --create --port 0', 'start lab --brokers 1 --port 0']) {
+    const { stderr } = await atTerminal(line);
+    expect(stderr).toContain(`"${line.split(' ')[1]}" is new`);
+    expect(stderr).not.toContain('Commands use');
+  }
+  expect((await atTerminal('start lab --brokers 1')).stderr).not.toContain('is new');
+  expect((await atTerminal('start shop --create')).stderr).toMatch(
+    /^Commands use cluster "lab".*ottla profile use shop/s,
+  );
+  expect((await atTerminal('restart shop')).stdout).toContain('SASL users: alice');
+});
+
+test('the hint for a broker with a damaged record starts it', async () => {
+  const { dataDirs, clusterId } = await jsonOf('start shop --create --port 0');
+  await succeeds('stop');
+  writeFileSync(recordPath(dataDirs[0], user.env) ?? '', '{');
+  await follow((await run('start shop')).stderr.replace(/\n$/, ' --port 0\n'));
+  expect(await jsonOf('status shop')).toMatchObject({ state: 'running', dataDirs, clusterId });
 });
 
 test('clusters and compose projects start, restart and stop by their names', async () => {
