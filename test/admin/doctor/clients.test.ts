@@ -197,7 +197,6 @@ test('a client that cannot reach the advertised address is reported', async () =
   await expect(producer.send({ topic: 'orders', messages: [{ value: 'a' }] })).rejects.toThrow();
   const [, finding] = await problemsOf(broker);
   expect(finding).toMatchObject({ rule: 'unreachable-address', about: { client: 'billing' } });
-  expect(finding?.command).toMatch(/ start NAME --containers$/);
   expect(finding?.sentence).toContain(`it probably cannot reach the advertised address ${address}.`);
   await producer.disconnect();
 });

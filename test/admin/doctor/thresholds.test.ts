@@ -130,3 +130,10 @@ test('dropped records become a note after 15 minutes', () => {
   const rules = RULES.filter(({ names }) => names.includes('records-dropped'));
   expectFrom(900_000, (nowMs) => runRules({ prefix, nowMs } as RuleContext, group, rules)[0]?.severity === 'note');
 });
+
+test('the command for a client in a container does not start the default instance', () => {
+  const subject = { isAddressLocal: true };
+  const problem = { kind: 'unreachable-address', subject, message: '', firstMs: 0, lastMs: 0, count: 1 };
+  const facts = { prefix, nowMs: 0, brokerView: { clientProblems: () => [problem] } } as unknown as RuleContext;
+  expect(foundBy('unreachable-address', facts)[0]?.command).toBe('ottla start NAME --containers');
+});
