@@ -8,22 +8,15 @@ import { attempt } from '../../common/base/errors.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import {
-  DEFAULT_BROKER,
-  DEFAULT_CLUSTER,
-  hasProcessOf,
-  instanceLabel,
-  isAlive,
-  isEphemeral,
-} from '../../instances/instance.ts';
+import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
 import { localInstances } from '../../instances/instances.ts';
-import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
+import { profileNames, selectionOrigin } from '../../instances/profile-directory.ts';
 import { syncInstances } from '../../instances/registry.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
-import { localClusters, sharesAddress } from '../targeting/local-default.ts';
+import { sharesAddress } from '../targeting/local-default.ts';
 import { otherSelectedInstance, selectedInstance } from './choose-instance.ts';
 
 const DEFAULT_ADDRESS = 'localhost:9092';
@@ -152,23 +145,27 @@ export function previousTopicsHint(
   return hintText`The earlier topics at this address are in ${instanceLabel(previous)}, which is stopped. To go back: [[${switchBackCommand}]]`;
 }
 
-/** On a terminal, the label of the instance that commands without an address or profile reach, unless it is this one. */
-function otherDefaultTarget(
+/** On a terminal, the label of the instance that ottla chooses for commands without an address, unless it is this one. */
+async function otherDefaultTarget(
   started: LocalInstance,
   all: readonly LocalInstance[],
-  { env, terminal }: CommandContext,
-): string | undefined {
-  if (!terminal.stderr || selectedProfile(env) || env['OTTLA_BOOTSTRAP_SERVERS'] || env['OTTLA_COMMAND_CONFIG'])
-    return undefined;
-  const broker = localClusters(env)[0]?.[0];
-  const target = broker && all.find((instance) => hasProcessOf(instance, broker));
-  return target === undefined || target === started ? undefined : instanceLabel(target);
+  io: CommandContext,
+): Promise<string | undefined> {
+  const others = all.filter((instance) => instance.isRunning && instance !== started);
+  if (!io.terminal.stderr || others.length === 0) return undefined;
+  const { findDefaultAddress } = await import('../targeting/target.ts');
+  const address = await findDefaultAddress(io).catch(() => undefined);
+  if (address?.origin !== 'one of several local brokers') return undefined;
+  const target = others.find(
+    ({ bootstrapServers }) => bootstrapServers && sharesAddress(bootstrapServers, address.bootstrapServers),
+  );
+  return target && instanceLabel(target);
 }
 
 /**
  * After a start, prints hints if a stopped instance at the same address has topics, or if commands use another instance.
  */
-export function printStartHints(name: string, isFresh: boolean, io: CommandContext): void {
+export async function printStartHints(name: string, isFresh: boolean, io: CommandContext): Promise<void> {
   const all = localInstances(io.env);
   const started = all.find((instance) => instance.name === name);
   if (started === undefined) return;
@@ -179,9 +176,7 @@ export function printStartHints(name: string, isFresh: boolean, io: CommandConte
     selectionOrigin(io.env) === 'OTTLA_PROFILE'
       ? `set OTTLA_PROFILE=${name}`
       : hintText`run: [[ottla profile use ${name}]]`;
-  const target = selected
-    ? `the selected ${instanceLabel(selected)}`
-    : attempt(() => otherDefaultTarget(started, all, io));
+  const target = selected ? `the selected ${instanceLabel(selected)}` : await otherDefaultTarget(started, all, io);
   const selectionHint = target && hintText`Commands use ${target}. To use "${name}", ${hint}`;
   for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(hintText`${line}\n`);
 }

@@ -50,7 +50,7 @@ async function startAll(context: ClusterContext, flags: Flags): Promise<undefine
   await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted }) => {
     const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
     await printReady(cluster, runningBefore === cluster.nodes.length, io);
-    if (io.output === 'text') printStartHints(instance.name, runningBefore === 0, io);
+    if (io.output === 'text') await printStartHints(instance.name, runningBefore === 0, io);
     // Nodes that ran before belong to another command, which stops them.
     if (!flags.detach && runningBefore === 0)
       await (isInterrupted() ? cluster.stop() : superviseInForeground(cluster, context));

@@ -53,13 +53,13 @@ function announceIfNew(kind: string, name: string, before: readonly LocalInstanc
     io.stderr.write(hintText`The ${kind} "${name}" is new. For the other instances, run: [[ottla ps]]\n`);
 }
 
-function resultOfStart(
+async function resultOfStart(
   name: string,
   wasRunning: boolean,
   info: StartupInfo | undefined,
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
-  printStartHints(name, !wasRunning, io);
+  await printStartHints(name, !wasRunning, io);
   return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io, info);
 }
 
