@@ -1,4 +1,4 @@
-import { defineConfig } from 'vitest/config';
+import { defaultExclude, defineConfig } from 'vitest/config';
 import { compiledSources } from '../../runner/compiled-sources.ts';
 import { LESS_OPTIMIZATION, OF_FILES, OF_RUN, ROOT } from '../../runner/settings.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
@@ -14,6 +14,8 @@ export default defineConfig({
       'test/**/*.{disk,disk.isolated,strict}.test.ts',
       ...(IS_FULL_RUN ? ['test/{,e2e/processes/}local/**/*.test.ts'] : []),
     ],
+    // These replace modules, which the compiled sources do not allow. They run in their own tier.
+    exclude: [...defaultExclude, 'test/local/**/*.isolated.test.ts'],
     setupFiles: ['test/e2e/strict-disk/setup.ts', ...OF_FILES.setupFiles],
     poolOptions: { forks: { execArgv: LESS_OPTIMIZATION } },
     // The tests of clusters mostly wait.
