@@ -13,6 +13,8 @@ const IN_PROCESS = {
   setupFiles: [...OF_FILES.setupFiles, 'test/runner/one-process.ts'],
   poolOptions: { forks: { isolate: false } },
 };
+/** Interop tests install and build programs, which takes minutes with empty caches on a busy machine. */
+const INTEROP_TIMEOUT_MS = 600_000;
 const SLOW = filesOfTier('ci');
 
 const allBelow = (directory: string): string[] => [`${directory}/**/*.test.ts`, `${directory}/**/*.isolated.test.ts`];
@@ -57,6 +59,8 @@ export default defineConfig(() => {
             ...OF_FILES,
             name: 'interop',
             include: ['test/e2e/interop/**/*.test.ts'],
+            testTimeout: INTEROP_TIMEOUT_MS,
+            hookTimeout: INTEROP_TIMEOUT_MS,
             // This leaves XDG_CACHE_HOME as it is, because Go and pip have their caches there.
             env: { QUICK_KAFKA: '1' },
             ...NEW_MODULES,

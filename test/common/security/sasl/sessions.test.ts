@@ -3,7 +3,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { createDelegationToken } from '../../../../src/client/admin/security/delegation-tokens.ts';
 import { listTopics } from '../../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../../src/client/client.ts';
@@ -23,8 +23,6 @@ import { withSlashes } from '../../../support/system.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 import { JumpingClock, Nodes } from './harness.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const HOUR_MS = 3_600_000;
 const PLAIN = {

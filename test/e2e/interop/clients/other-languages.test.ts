@@ -1,12 +1,10 @@
 /** Goal: the examples of docs/guides/other-languages.md pass as printed in a new project, and fail when the record is another. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { printedCommand, writeExample } from '../../../support/guide-examples.ts';
 import { isMissing, repository } from '../../../support/processes.ts';
-import { INSTALL_MS, projectOfTest, runAsUser, succeed } from '../packages/installs.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS });
+import { projectOfTest, runAsUser, succeed } from '../packages/installs.ts';
 
 const printed = (command: string) => printedCommand('other-languages.md', command);
 const env = { PATH: `${join(repository, 'bin')}${delimiter}${process.env['PATH']}` };

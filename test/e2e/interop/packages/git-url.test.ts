@@ -4,7 +4,7 @@
  */
 import { cpSync, existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import {
   BackgroundProcess,
@@ -24,8 +24,6 @@ import {
   warningsOf,
   withNewestNpm,
 } from './installs.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
 let origin: string;
 let url: string;

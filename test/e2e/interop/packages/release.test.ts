@@ -17,26 +17,14 @@ import {
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { FAST_JVM } from '../../../support/java.ts';
 import { createTempDir, isMissing, removeTempDir, repository } from '../../../support/processes.ts';
-import {
-  INSTALL_MS,
-  mainJob,
-  OWNER,
-  program,
-  projectOfTest,
-  release,
-  type Step,
-  succeed,
-  VERSION,
-} from './installs.ts';
+import { mainJob, OWNER, program, projectOfTest, release, type Step, succeed, VERSION } from './installs.ts';
 import { installByName, PYTHON } from './pytest/environment.ts';
 import { type Files, missingLicenses, shippedWorks } from './release/licenses.ts';
 import { misfits, needsOf } from './release/native-files.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
 const NAME = `ottla-${VERSION}`;
 const INFO = `${NAME}.dist-info/`;

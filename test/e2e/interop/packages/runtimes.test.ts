@@ -1,11 +1,10 @@
 /** Goal: the newest Node, Bun and Deno run the main job, and a Node that is too old is told so in one sentence. */
 import { readdirSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeTempDir } from '../../../support/processes.ts';
 import {
   cleanMainJob,
-  INSTALL_MS,
   mainJob,
   makeProject,
   NPM_OPTIONS,
@@ -15,8 +14,6 @@ import {
   succeed,
   tarball,
 } from './installs.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
 let project: string;
 beforeAll(async () => {

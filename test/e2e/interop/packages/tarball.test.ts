@@ -4,12 +4,11 @@
  */
 import { chmodSync, cpSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { kafkaHome, runKraftQuickstart, runZooKeeperQuickstart } from '../../../support/quickstarts.ts';
 import {
   cleanMainJob,
-  INSTALL_MS,
   mainJob,
   NPM_OPTIONS,
   program,
@@ -21,8 +20,6 @@ import {
   withNewestNpm,
 } from './installs.ts';
 import { registryOfTest } from './release/registry.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
 const MAX_PACKAGE_BYTES = 11_500_000;
 const SLOWER = /the native package \S+ is not installed or cannot be loaded; everything works, but more slowly/g;

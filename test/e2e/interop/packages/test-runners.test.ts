@@ -5,13 +5,11 @@
  */
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { printedCommand, writeExample } from '../../../support/guide-examples.ts';
 import { createTempDir, packageRegistryEnv, removeTempDir, repository, run } from '../../../support/processes.ts';
-import { INSTALL_MS, NPM_OPTIONS, program, projectOfTest, runAsUser, succeed, tarball } from './installs.ts';
-
-vi.setConfig({ testTimeout: INSTALL_MS });
+import { NPM_OPTIONS, program, projectOfTest, runAsUser, succeed, tarball } from './installs.ts';
 
 let project: string;
 function write(name: string, text: string): void {
