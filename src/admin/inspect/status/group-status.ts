@@ -263,12 +263,14 @@ function emptyGroupStatus(
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
   const isPeriodic = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
   const joinedMs = last?.joinedMs ?? 0;
+  const leftMs = last?.end?.timeMs ?? nowMs;
+  // A fetch that still waits when its member leaves gets records that nobody reads.
   const hasFoundNothing = lagging.every(({ fetchHistories, next }) =>
     fetchHistories.some(
       (fetchHistory) =>
         fetchHistory.clientId === last?.clientId &&
         fetchHistory.firstMs >= joinedMs &&
-        fetchHistory.sentOffset === next,
+        ((fetchHistory.sentMs ?? 0) >= leftMs ? fetchHistory.sentFromOffset : fetchHistory.sentOffset) === next,
     ),
   );
   const hasReadAll =

@@ -47,13 +47,18 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
         (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,
       ) &&
       !history?.sessions.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
-    const hasEnded = (): boolean =>
-      candidates.some(({ fetchHistories }) =>
-        fetchHistoriesOf(member, session, fetchHistories).some(
-          ({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < EXIT_CLOSE_WINDOW_MS,
-        ),
-      ) && !mayHaveReconnected();
-    const graceMs = member.isStatic ? STATIC_RESTART_GRACE_MS : hasEnded() ? EXIT_CLOSE_WINDOW_MS : RECONNECT_GRACE_MS;
+    const fetches = candidates.flatMap(({ fetchHistories }) => fetchHistoriesOf(member, session, fetchHistories));
+    const closedTogether = fetches.some(({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < EXIT_CLOSE_WINDOW_MS);
+    // librdkafka closes only its connection to the coordinator when a heartbeat times out.
+    const earlier = fetches.filter(
+      ({ firstMs, closedMs }) => firstMs < sinceMs && (closedMs ?? nowMs) > sinceMs - EXIT_CLOSE_WINDOW_MS,
+    );
+    const isStillFetching =
+      earlier.every(({ closedMs }) => closedMs === null) &&
+      earlier.some(({ lastMs }) => lastMs > sinceMs + EXIT_CLOSE_WINDOW_MS);
+    if (isStillFetching && session.end === null) return [];
+    const hasEnded = closedTogether && !mayHaveReconnected();
+    const graceMs = member.isStatic ? STATIC_RESTART_GRACE_MS : hasEnded ? EXIT_CLOSE_WINDOW_MS : RECONNECT_GRACE_MS;
     return nowMs - sinceMs >= graceMs ? { member, session, sinceMs } : [];
   });
 }

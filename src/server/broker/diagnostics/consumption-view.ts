@@ -76,6 +76,8 @@ export interface FetchHistoryView extends Client {
   /** The offset after the last record sent, and the fetch offset of that response. */
   readonly sentOffset: number;
   readonly sentFromOffset: number;
+  /** The time of that response. Brokers before release 0.8.0 do not report it. */
+  readonly sentMs?: number;
   /** The offset to which the consumer last rewound, when, and how many times in a row. */
   readonly repeatedOffset: number;
   readonly repeatedMs: number;

@@ -26,9 +26,10 @@ export class FetchHistory {
    */
   offset: number;
   lastMs: number;
-  /** The offset after the last record that was sent, and the fetch offset of that response. */
+  /** The offset after the last record that was sent, and the fetch offset and the time of that response. */
   sentOffset: number;
   sentFromOffset: number;
+  sentMs = 0;
   /** The offset to which the consumer last rewound, when, and how many times in a row. */
   repeatedOffset = -1;
   repeatedMs = 0;
@@ -68,6 +69,7 @@ export class FetchHistory {
     this.#waitStartMs = -1;
     this.sentFromOffset = this.offset;
     this.sentOffset = nextOffset;
+    this.sentMs = nowMs;
   }
 }
 
