@@ -57,7 +57,7 @@ const TABLE = {
     affectedClients: 'applications that exit without closing their consumer',
   },
   'consumer-assignment': {
-    here: 'a KIP-848 group of up to 20 members has a heartbeat of at most 500 ms, and is assigned at once, unless you set these intervals',
+    here: 'a KIP-848 group of up to 20 members has a heartbeat of at most 500 ms, and is assigned at once, unless you set these intervals; librdkafka reconnects after a slower response',
     kafka: 'has a heartbeat of 5 s, and assigns once a second',
     affectedClients: 'programs that expect partitions right after a second member has started',
   },
