@@ -5,7 +5,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
+import { dataLocationOf } from '../../../src/local/compose/container/data-location.ts';
 import { type ComposeFile, readComposeFile } from '../../../src/local/compose/project/file.ts';
+import { warningsOf } from '../../../src/local/compose/project/problems.ts';
 import type { ComposeService } from '../../../src/local/compose/project/service.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { withSlashes } from '../../support/system.ts';
@@ -199,6 +201,30 @@ LAST=${'$'}{EXPORTED}`;
       { 'own.env': FILE },
     );
     expect(services[0]?.environment).toEqual(EXPECTED);
+  });
+
+  test.each([
+    ['A=${', 'is not a variable'],
+    ['A="${B:?}"', 'B must be set'],
+  ])('%s in an env_file is an error only if ottla runs its service', (line, message) => {
+    const warningsWith = (keys: string, rest = '') =>
+      warningsOf(read([`services: { a: { env_file: a.env, ${keys} } }`], {}, { 'a.env': `${line}\n${rest}` }));
+    expect(warningsWith('image: apache/kafka, profiles: [p]')).toEqual([]);
+    expect(warningsWith('image: app')).toEqual([expect.stringContaining(message)]);
+    expect(() => warningsWith('image: apache/kafka')).toThrow(message);
+    expect(() => warningsWith('image: own', 'KAFKA_LISTENERS=PLAINTEXT://:9092')).toThrow(message);
+    expect(() => read(['services: {}'], {}, { '.env': line })).toThrow(message);
+  });
+
+  test.each([
+    ['missing.env', 'maybe-external'],
+    ['required.env', 'maybe-external'],
+    ['.', 'maybe-external'],
+    ['{ path: missing.env, required: false }', 'container'],
+  ])('with the env_file %s, the data location beside a bind mount is %s', (entry, location) => {
+    const yaml = `services: { a: { image: apache/kafka, env_file: [${entry}], volumes: ["./a:/srv/logs"] } }`;
+    const { services } = read([yaml], {}, { 'required.env': 'KAFKA_LOG_DIRS=${DIRS:?}' });
+    expect(services.map((service) => dataLocationOf(service, nodeFileSystem))).toEqual([location]);
   });
 
   test('.env is read in the same way', () => {

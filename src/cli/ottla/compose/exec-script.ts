@@ -20,7 +20,10 @@ import type { ContainerVariables } from './exec-variables.ts';
 export interface ExecScript {
   readonly io: Pick<CommandContext, 'stdin' | 'stdout' | 'stderr' | 'warnings' | 'clock' | 'cwd'>;
   readonly command: readonly string[];
-  readonly service: Pick<ComposeService, 'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory'>;
+  readonly service: Pick<
+    ComposeService,
+    'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory' | 'isInInvalidLine'
+  >;
   readonly isTerminal?: boolean;
   readonly variables: ContainerVariables;
   /** The error for a command whose own program ottla lacks. */
@@ -118,7 +121,7 @@ class ExecHost {
     const cause =
       variables.hasServiceVariables || variable === undefined
         ? ''
-        : `; the compose file is missing, or gives ${service.name} other variables than at up`;
+        : `; the compose file or an env file is missing or invalid, or gives ${service.name} other variables than at up`;
     const subject = names.every((name) => name.startsWith('$'))
       ? `the value of ${names.join(', ')} is unknown`
       : `it may depend on ${names.join(', ')}`;

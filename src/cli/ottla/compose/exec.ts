@@ -88,7 +88,11 @@ async function runCommand(
   const container = context.file?.services.find(({ name }) => name === service);
   const environment =
     container && (options.isNewContainer ? container.environment : environmentAtUp(container, clusters));
-  const variables = containerVariables(environment, options.env ?? [], io.env);
+  const variables = containerVariables(
+    container?.hasUnknownVariables ? undefined : environment,
+    options.env ?? [],
+    io.env,
+  );
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   const noContainer = (): Error =>
     usageError(
@@ -96,7 +100,7 @@ async function runCommand(
       hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run a script with sh -c, or a Kafka tool: [[ottla compose exec ${shellWord(service)} ${example}]]`,
     );
   const target = { context: { ...context, io }, service, isNewContainer: options.isNewContainer === true };
-  const { image = '', mounts = [], hostName } = container ?? {};
+  const { image = '', mounts = [], hostName, isInInvalidLine } = container ?? {};
   const workingDirectory = options.workdir ? posix.resolve('/', options.workdir) : container?.workingDirectory;
   const files = new ContainerFiles(mounts);
   const toolFiles = new ToolFiles({
@@ -122,7 +126,7 @@ async function runCommand(
     command,
     variables,
     noContainer,
-    service: { name: service, image, mounts, hostName, workingDirectory },
+    service: { name: service, image, mounts, hostName, workingDirectory, isInInvalidLine },
     isListening: (address) => isListening(address, context, service),
     runTool: (...args) => runTool(target, ...args),
   });

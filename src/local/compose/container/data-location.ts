@@ -41,10 +41,11 @@ function legacyKeepsData({ mounts }: ComposeService): KeepsData {
   return guessed.some(({ isExternal }) => isExternal) ? 'always' : guessed.length > 0;
 }
 
-/** `down` also works when a mounted config file is gone. */
+/** `down` also works when a mounted config file or an `env_file` is gone. */
 function readLogDirectories(service: ComposeService, fileSystem: FileSystem): LogDirectories {
   try {
-    return logDirectoriesOf(new Container(service, fileSystem));
+    const directories = logDirectoriesOf(new Container(service, fileSystem));
+    return service.hasUnknownVariables ? { ...directories, isComplete: false } : directories;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { paths: [], isComplete: false };

@@ -1,5 +1,5 @@
 /** Files of `NAME=value` lines: `.env`, `--env-file` and `env_file`. */
-import { Interpolation, type VariableLookup } from './interpolation.ts';
+import { Interpolation, VariableError, type VariableLookup } from './interpolation.ts';
 import type { ParseContext } from './parse-context.ts';
 
 /** A line that Docker rejects. Its message includes no value, because a value may be a password. */
@@ -17,6 +17,8 @@ export interface EnvFileOptions {
   readonly isRaw?: boolean;
   /** The service whose `env_file` this is. */
   readonly service?: string;
+  /** If given, such an error is not thrown, and the value stays as it is written. */
+  readonly onVariableError?: (error: VariableError) => void;
 }
 
 const WHITESPACE_AND_COMMENT = /\s*(#[^\n]*)?/y;
@@ -112,13 +114,24 @@ class EnvFileParser {
     this.#read(SPACES);
     const quote = this.#text[this.#position];
     if (quote !== '"' && quote !== "'") {
-      this.#set(name, this.#interpolation.interpolate((this.#restOfLine().split(' #', 1)[0] ?? '').trimEnd()));
+      this.#set(name, this.#interpolate((this.#restOfLine().split(' #', 1)[0] ?? '').trimEnd()));
       return undefined;
     }
     const value = this.#quoted(quote);
     if (value === undefined) return `the quote in the value of ${name} is not closed`;
-    this.#set(name, quote === '"' ? this.#interpolation.interpolate(unescaped(value)) : value);
+    this.#set(name, quote === '"' ? this.#interpolate(unescaped(value)) : value);
     return undefined;
+  }
+
+  #interpolate(text: string): string {
+    const { onVariableError } = this.#options;
+    try {
+      return this.#interpolation.interpolate(text);
+    } catch (error) {
+      if (onVariableError === undefined || !(error instanceof VariableError)) throw error;
+      onVariableError(error);
+      return text;
+    }
   }
 
   #quoted(quote: string): string | undefined {

@@ -13,6 +13,9 @@ export function lookupIn(variables: Environment): VariableLookup {
   return (name) => (typeof variables[name] === 'string' ? variables[name] : undefined);
 }
 
+/** A variable with invalid syntax, or a required one that is not set. */
+export class VariableError extends ClusterError {}
+
 const VARIABLE = /\$(?:(\$)|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-?+]))?)/g;
 
 /**
@@ -87,7 +90,7 @@ export class Interpolation {
     if (isSet) return value;
     if (!operator.endsWith('?')) return this.interpolate(word, depth);
     const detail = word === '' ? '' : `: ${this.interpolate(word, depth)}`;
-    throw new ClusterError(`${this.#path}: the variable ${name} must be set${detail}`);
+    throw new VariableError(`${this.#path}: the variable ${name} must be set${detail}`);
   }
 
   /**
@@ -117,8 +120,8 @@ export class Interpolation {
     return last;
   }
 
-  #syntaxError(text: string): ClusterError {
+  #syntaxError(text: string): VariableError {
     const [snippet = text] = /^[^}]*\}/.exec(text) ?? [];
-    return new ClusterError(`${this.#path}: ${excerpt(snippet)} is not a variable; a dollar sign is written $$`);
+    return new VariableError(`${this.#path}: ${excerpt(snippet)} is not a variable; a dollar sign is written $$`);
   }
 }

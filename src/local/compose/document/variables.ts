@@ -62,12 +62,11 @@ export function projectVariables(
 
 /**
  * Reports the lines that Docker rejects. A line is fatal when the files use a variable that it may have been meant to
- * set.
+ * set. Returns true if one is.
  */
-export function reportBadLines(badLines: readonly BadLine[], context: ParseContext): void {
-  for (const { text: message, words } of badLines)
-    context.report({
-      message,
-      isFatal: words.some((word) => context.usedVariables.has(word) || word.startsWith('COMPOSE_')),
-    });
+export function reportBadLines(badLines: readonly BadLine[], context: ParseContext): boolean {
+  const isFatal = ({ words }: BadLine): boolean =>
+    words.some((word) => context.usedVariables.has(word) || word.startsWith('COMPOSE_'));
+  for (const line of badLines) context.report({ message: line.text, isFatal: isFatal(line) });
+  return badLines.some(isFatal);
 }

@@ -92,13 +92,14 @@ export function readComposeFile(
   const document = reader.read(layers, { directory, home: homeDirectory(env), lookup, parents: [] });
   if (!isMap(document['services'])) throw new ClusterError(`${fileNames} has no services`);
   checkMerged(document, fileNames, context);
-  const services = Object.keys(document['services']).map((name) =>
+  let services = Object.keys(document['services']).map((name) =>
     new ServiceReader(name, document, lookup, context).read(),
   );
   const envProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   const activeProfiles = profiles.length > 0 ? profiles : envProfiles.filter((profile) => profile !== '');
   checkReferences({ services, document, activeProfiles }, context);
-  reportBadLines([...variables.badLines, ...reader.badLines], context);
+  if (reportBadLines([...variables.badLines, ...reader.badLines], context))
+    services = services.map((service) => ({ ...service, hasUnknownVariables: true }));
   return {
     project,
     isNamedByUser: Boolean(options.projectName || env['COMPOSE_PROJECT_NAME']),

@@ -15,6 +15,10 @@ export interface ComposeService {
   readonly name: string;
   readonly image: string;
   readonly environment: Readonly<Record<string, string>>;
+  /** True when an `env_file` or `.env` has an error, so that `environment` may be wrong. */
+  readonly hasUnknownVariables?: true | undefined;
+  /** Whether a line that Docker rejects may have been meant to set a variable. Undefined without such lines. */
+  readonly isInInvalidLine?: ((name: string) => boolean) | undefined;
   readonly ports: readonly PublishedPort[];
   /** True when the service uses this machine's network (`network_mode: host`). Its listeners then need no published ports. */
   readonly isOnHostNetwork: boolean;
@@ -57,6 +61,8 @@ export class ServiceReader {
   readonly #document: YamlMap;
   readonly #lookup: VariableLookup;
   readonly #context: ParseContext;
+  readonly #invalidWords = new Set<string>();
+  #hasUnknownVariables: true | undefined;
 
   constructor(name: string, document: YamlMap, lookup: VariableLookup, context: ParseContext) {
     this.#name = name;
@@ -66,18 +72,18 @@ export class ServiceReader {
     this.#context = context;
   }
 
-  /**
-   * Reports the problems of the service to the context. Throws ClusterError only beyond a limit, or for a variable that
-   * must be set.
-   */
+  /** Reports the problems of the service to the context. Throws ClusterError only beyond a limit. */
   read(): ComposeService {
     const service = this.#service;
     const command = [...wordsOf(service['entrypoint']), ...wordsOf(service['command'])];
     const { volumes, hasUnknownMounts } = this.#volumes();
+    const environment = this.#environment(command.join(' '));
     return {
       name: this.#name,
       image: textOf(service['image']),
-      environment: this.#environment(command.join(' ')),
+      environment,
+      hasUnknownVariables: this.#hasUnknownVariables,
+      isInInvalidLine: this.#invalidWords.size > 0 ? (name) => this.#invalidWords.has(name) : undefined,
       ports: this.#ports(),
       isOnHostNetwork: service['network_mode'] === 'host',
       hostNames: this.#hostNames(),
@@ -195,6 +201,7 @@ export class ServiceReader {
       if (/\s$|^[\w.]+:\s/.test(name)) {
         const [start = ''] = name.split(/[\s:]/, 1);
         this.#report(`the variable ${excerpt(start)} is not written as NAME=value`, isRelevant(start), false);
+        if (/\s$/.test(name)) this.#invalidWords.add(start);
       }
       if (value === undefined) variables.delete(name);
       else variables.set(name, value);
@@ -211,18 +218,23 @@ export class ServiceReader {
     const { path, required, format } = isMap(file) ? file : { path: file };
     // The checks of the schema report an entry without a path.
     if (typeof path !== 'string') return;
+    const fail = (text: string): void => {
+      this.#hasUnknownVariables = true;
+      this.#report(text, true);
+    };
+    const onVariableError = ({ message }: Error): void => fail(message);
     try {
-      const options = { lookup, context: this.#context, isRaw: format === 'raw', service: this.#name };
-      for (const { text, words } of readEnvFile(path, variables, options))
-        this.#report(
-          text,
-          words.some((word) => isRelevant(word) || this.#context.usedVariables.has(word)),
-        );
+      const options = { lookup, context: this.#context, isRaw: format === 'raw', service: this.#name, onVariableError };
+      for (const { text, words } of readEnvFile(path, variables, options)) {
+        if (words.some((word) => isRelevant(word) || this.#context.usedVariables.has(word))) fail(text);
+        else this.#report(text, false);
+        for (const word of words) this.#invalidWords.add(word);
+      }
     } catch (error) {
       if (!(error instanceof ClusterError && error.cause instanceof TextError)) throw error;
-      if (error.cause.problem !== 'missing') this.#report(`the env_file ${error.message}`, true);
+      if (error.cause.problem !== 'missing') fail(`the env_file ${error.message}`);
       else if (!/^(?:false|n|no|off|0)$/i.test(textOf(required)))
-        this.#report(`the env_file ${path} does not exist; create it, or give it "required: false"`, true);
+        fail(`the env_file ${path} does not exist; create it, or give it "required: false"`);
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Guesses } from './guesses.ts';
 
 /** What differs between an init script and a script of `exec`. An error from a method ends the script. */
 export interface ScriptHost {
-  readonly service: Pick<ComposeService, 'image' | 'hostName' | 'workingDirectory'>;
+  readonly service: Pick<ComposeService, 'image' | 'hostName' | 'workingDirectory' | 'isInInvalidLine'>;
   readonly env: Variables;
   /** False when `env` may lack variables of the service. */
   readonly hasServiceVariables: boolean;

@@ -1,7 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of compose files.
 /**
  * Goal: ottla reads a project as `docker compose config` does, and names what Docker rejects or warns of.
- * OTTLA_COMPOSE_SEEDS=FIRST,COUNT chooses other generated projects. Seed 1110 shows a difference that docs/reference/differences.md names.
+ * OTTLA_COMPOSE_SEEDS=FIRST,COUNT chooses other generated projects.
+ * Seeds 1110 and 185629612 show differences that docs/reference/differences.md names.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -87,6 +88,10 @@ const ACCEPTED: Record<string, Project> = {
     `${KAFKA}  a: { image: a, links: ["kafka:k"] }\n  b: { image: b, network_mode: "service:a", scale: "0" }\n`,
   ),
   'a missing env_file of an inactive service': one(`${KAFKA}    env_file: no.env\n    profiles: [p]\n`),
+  'invalid and required variables in the env_file of an inactive service': one(
+    `${KAFKA}    env_file: a.env\n    profiles: [p]\n`,
+    { 'a.env': 'A=${\nB="${UNSET:?}"\n' },
+  ),
   'empty values in an override file': overridden('    ports: [1]\n    command: a\n', '    ports:\n    command:\n'),
   'a service that is reset': one(`${KAFKA}  b: { image: b }\n---\nservices: { b: !reset null }\n`),
 };

@@ -1,7 +1,7 @@
 /** Goal: `compose exec` changes only what its command names in its service. Another service and another broker survive. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { localInstances } from '../../../../../src/instances/instances.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { ottla as ottlaInProcess } from '../../../../support/ottla.ts';
@@ -70,6 +70,27 @@ test("a script has the service's variables of the up, or does not run", async ()
   });
   expect(await run('compose exec west bash -c', DELETE)).toMatchObject({ code: 0 });
   expect([await topicsOf('west'), await topicsOf('east')]).toEqual(['orders\n', 'orders\ntmp-1\n']);
+});
+
+test.each([
+  [{ env_file: 'missing.env' }, 'a.env', ''],
+  [{ env_file: 'a.env' }, 'a.env', `PREFIX=\${UNSET:?}`],
+  [{ env_file: 'a.env' }, 'a.env', 'PREFIX="tmp'],
+  [{ environment: ['PREFIX = tmp'] }, 'a.env', ''],
+  [{ environment: [`PREFIX=\${OWN}`] }, '.env', 'OWN="tmp'],
+])('a script deletes nothing with %j, when %s is %j', async (keys, name, text) => {
+  writeFileSync(join(cwd, name), text);
+  writeFile({ tools: { image: 'apache/kafka', command: 'sleep 1', profiles: ['tools'], ...keys } });
+  onTestFinished(() => {
+    rmSync(join(cwd, name));
+    writeFile();
+  });
+  const script = `kafka-topics --bootstrap-server west:9092 --delete --topic "\${PREFIX:-}.*"`;
+  for (const subcommand of ['run', 'exec']) {
+    const result = await run(`compose ${subcommand} tools bash -c`, script);
+    expect(await topicsOf('west')).toContain('orders\n');
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('$PREFIX is unknown') });
+  }
 });
 
 test('--zookeeper means the cluster of that ZooKeeper', async () => {
