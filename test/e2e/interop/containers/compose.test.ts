@@ -2,7 +2,6 @@
 /**
  * Goal: ottla reads a project as `docker compose config` does, and names what Docker rejects or warns of.
  * OTTLA_COMPOSE_SEEDS=FIRST,COUNT chooses other generated projects.
- * Seeds 1110 and 185629612 show differences that docs/reference/differences.md names.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -126,6 +125,24 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
 
   test.each(Object.entries(REJECTED))('rejects %j', async (_, project) => {
     expect((await expectSame(project)).docker.view).toBeUndefined();
+  });
+
+  // docs/reference/differences.md names these two differences.
+  test('drops a repeated value in extends, which wins in ottla', async () => {
+    const extension = (name: string, base: string, value: number) =>
+      `  ${name}: { extends: ${base}, environment: [A=${value}] }\n`;
+    const text = `${KAFKA}    environment: [A=1]\n${extension('b', 'kafka', 2)}${extension('c', 'b', 1)}`;
+    expect(await judge(one(text), root)).toMatchObject({
+      docker: { view: { services: { c: { environment: { A: '2' } } } } },
+      ottla: { view: { services: { c: { environment: { A: '1' } } } } },
+    });
+  });
+
+  test('rejects a branch in .env that only its second reading takes', async () => {
+    expect(await judge(one(USES_A, { '.env': 'A=a${A+${!}}' }), root)).toMatchObject({
+      docker: { view: undefined, messages: expect.stringContaining('Invalid template') },
+      ottla: { view: { services: { kafka: { environment: { A: 'a' } } } } },
+    });
   });
 
   test.each(SEEDS)('agrees with ottla on a generated project, seed %d', async (seed) => {

@@ -36,6 +36,8 @@ const LINE_MISTAKES = ['VA 1', 'VB="open', "KAFKA_A='open", '// note', 'VC="a"b"
 class Generator {
   readonly #random: Random;
   readonly #files: Record<string, string> = {};
+  readonly #entries = new Set<string>();
+  #documentCount = 0;
   #mistakesLeft: number;
 
   constructor(seed: number) {
@@ -85,14 +87,31 @@ class Generator {
     return `${!isRaw && this.#chance(0.1) ? '\ufeff' : ''}${lines.join(end)}${end}`;
   }
 
+  /** With `extends`, Docker drops an entry that repeats an earlier one. That difference has a test of its own. */
+  #isNew(entry: string): boolean {
+    return this.#entries.size < this.#entries.add(entry.replace(/=(?:null|~|)$/, '')).size;
+  }
+
+  /** Different templates may have the same value, so all but the first of a variable get a number. */
+  #templateFor(name: string): string {
+    const template = this.#template();
+    let count = 0;
+    while (!this.#isNew(`${name} ${count}`)) count++;
+    return count === 0 ? template : `t${count}_${template}`;
+  }
+
   #environment(indent: string): string {
     const names = this.#subset(SETTINGS, 4);
     if (this.#chance(0.35)) {
-      const items = names.map((name) => JSON.stringify(this.#chance(0.2) ? name : `${name}=${this.#template()}`));
+      const items = names.map((name) =>
+        JSON.stringify(this.#chance(0.2) && this.#isNew(name) ? name : `${name}=${this.#templateFor(name)}`),
+      );
       return items.map((item) => `\n${indent}- ${item}`).join('');
     }
     const lines = names.map((name) => {
-      const value = this.#chance(0.5) ? this.#pick(SCALARS) : JSON.stringify(this.#template());
+      const scalar = this.#chance(0.5) ? this.#pick(SCALARS) : undefined;
+      const value =
+        scalar !== undefined && this.#isNew(`${name}=${scalar}`) ? scalar : JSON.stringify(this.#templateFor(name));
       return `${name}: ${this.#chance(0.08) ? '!reset null' : value.replaceAll('{indent}', `${indent}  `)}`;
     });
     if (indent.length > 2 && this.#chance(0.3))
@@ -149,7 +168,8 @@ class Generator {
   }
 
   #document(names: readonly string[], directory: string, isBase: boolean): string {
-    const anchors = ['one', 'two'].map((name) => `x-${name}: &${name}\n  ${this.#pick(SETTINGS)}: ${name}\n`);
+    const id = ++this.#documentCount;
+    const anchors = ['one', 'two'].map((name) => `x-${name}: &${name}\n  ${this.#pick(SETTINGS)}: ${name}${id}\n`);
     const services = names.map((name, i) => this.#service(name, names.slice(0, i), directory, isBase));
     return `${anchors.join('')}services:\n${services.join('')}`;
   }
