@@ -219,11 +219,13 @@ LAST=${'$'}{EXPORTED}`;
   test.each([
     ['missing.env', 'maybe-external'],
     ['required.env', 'maybe-external'],
+    ['unclosed.env', 'maybe-external'],
     ['.', 'maybe-external'],
     ['{ path: missing.env, required: false }', 'container'],
   ])('with the env_file %s, the data location beside a bind mount is %s', (entry, location) => {
     const yaml = `services: { a: { image: apache/kafka, env_file: [${entry}], volumes: ["./a:/srv/logs"] } }`;
-    const { services } = read([yaml], {}, { 'required.env': 'KAFKA_LOG_DIRS=${DIRS:?}' });
+    const others = { 'required.env': 'KAFKA_LOG_DIRS=${DIRS:?}', 'unclosed.env': 'KAFKA_LOG_DIRS="/srv/logs' };
+    const { services } = read([yaml], {}, others);
     expect(services.map((service) => dataLocationOf(service, nodeFileSystem))).toEqual([location]);
   });
 
