@@ -38,13 +38,19 @@ export class ParseContext {
   readonly usedVariables = new Set<string>();
   readonly #problems = new Map<string, ComposeProblem>();
   /** Each file is read once, because it may be a pipe. */
-  readonly #texts = new Map<string, DecodedText>();
+  readonly #texts: Map<string, DecodedText>;
   #valueCount = 0;
   #characterCount = 0;
   #includedFileCount = 0;
 
-  constructor(fileSystem: FileSystem) {
+  constructor(fileSystem: FileSystem, texts = new Map<string, DecodedText>()) {
     this.fileSystem = fileSystem;
+    this.#texts = texts;
+  }
+
+  /** A context with the same files, but with its own problems and limits. */
+  fork(): ParseContext {
+    return new ParseContext(this.fileSystem, this.#texts);
   }
 
   get problems(): ComposeProblem[] {

@@ -20,6 +20,18 @@ export function withEnvFiles(outer: Variables, paths: readonly string[], context
   return { lookup, badLines: [...outer.badLines, ...badLines] };
 }
 
+/** Docker reads these files a second time, with the values of the first. That changes no value, but it can fail. */
+function withProjectFiles(outer: Variables, paths: readonly string[], context: ParseContext): Variables {
+  const variables = withEnvFiles(outer, paths, context);
+  try {
+    withEnvFiles(variables, paths, context.fork());
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    context.report({ message: `Docker rejects ${error.message}` });
+  }
+  return variables;
+}
+
 /** The `.env` of a directory, if it has one. A directory with this name is often a virtual environment of Python. */
 export function dotEnvIn(directory: string, { fileSystem }: ParseContext): string[] {
   const path = join(directory, '.env');
@@ -52,10 +64,10 @@ export function projectVariables(
     throw new ClusterError(
       `the pipe ${pipe} of --env-file is empty, because Node has read it; name it in COMPOSE_ENV_FILES`,
     );
-  if (explicitFiles.length > 0) return withEnvFiles(shell, explicitFiles, context);
+  if (explicitFiles.length > 0) return withProjectFiles(shell, explicitFiles, context);
   if (/^(?:1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '')) return shell;
   return [...new Set(directories)].reduce(
-    (outer, directory) => withEnvFiles(outer, dotEnvIn(directory, context), context),
+    (outer, directory) => withProjectFiles(outer, dotEnvIn(directory, context), context),
     shell,
   );
 }

@@ -127,7 +127,7 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
     expect((await expectSame(project)).docker.view).toBeUndefined();
   });
 
-  // docs/reference/differences.md names these two differences.
+  // docs/reference/differences.md names this difference.
   test('drops a repeated value in extends, which wins in ottla', async () => {
     const extension = (name: string, base: string, value: number) =>
       `  ${name}: { extends: ${base}, environment: [A=${value}] }\n`;
@@ -139,10 +139,9 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
   });
 
   test('rejects a branch in .env that only its second reading takes', async () => {
-    expect(await judge(one(USES_A, { '.env': 'A=a${A+${!}}' }), root)).toMatchObject({
-      docker: { view: undefined, messages: expect.stringContaining('Invalid template') },
-      ottla: { view: { services: { kafka: { environment: { A: 'a' } } } } },
-    });
+    const { docker, ottla } = await expectSame(one(USES_A, { '.env': 'A=a${A+${!}}' }));
+    expect(docker.messages).toContain('Invalid template');
+    expect(ottla.view).toMatchObject({ services: { kafka: { environment: { A: 'a' } } } });
   });
 
   test.each(SEEDS)('agrees with ottla on a generated project, seed %d', async (seed) => {
