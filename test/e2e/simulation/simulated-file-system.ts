@@ -141,7 +141,7 @@ export class SimulatedFileSystem implements FileSystem {
     if (file === undefined) {
       if (mode === 'read') throw systemError('ENOENT', path);
       this.#checkFailure(path);
-      file = new SimulatedFile(0o644);
+      file = new SimulatedFile(0o644, this.#clock);
       this.#names.put(nameOf(path), file);
     }
     return this.#handle(path, file);
@@ -250,7 +250,7 @@ export class SimulatedFileSystem implements FileSystem {
     if (this.#isLastWrite(path)) this.#die(path);
     if (this.isFull && data.length > 0) throw systemError('ENOSPC', path);
     this.syncCount++;
-    const file = new SimulatedFile(fileMode);
+    const file = new SimulatedFile(fileMode, this.#clock);
     file.write(typeof data === 'string' ? Buffer.from(data) : data, 0);
     file.sync();
     this.#names.put(nameOf(path), file);

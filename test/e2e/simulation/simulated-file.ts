@@ -1,3 +1,4 @@
+import type { Clock } from '../../../src/common/base/clock.ts';
 import type { Random } from '../../../src/common/base/random.ts';
 
 /**
@@ -10,11 +11,18 @@ export class SimulatedFile {
   durable: Buffer = Buffer.alloc(0);
   durableLength = 0;
   readonly mode: number;
-  /** Increases with each change, like the modification time of a real file. */
-  modifiedMs = 0;
+  /** Increases with each change, also while the clock stands still. */
+  modifiedMs: number;
+  readonly #clock: Pick<Clock, 'nowMs'>;
 
-  constructor(mode: number) {
+  constructor(mode: number, clock: Pick<Clock, 'nowMs'>) {
     this.mode = mode;
+    this.#clock = clock;
+    this.modifiedMs = clock.nowMs();
+  }
+
+  #touch(): void {
+    this.modifiedMs = Math.max(this.#clock.nowMs(), this.modifiedMs + 0.001);
   }
 
   /** The end of the bytes that were written; they already have space on the disk. */
@@ -26,7 +34,7 @@ export class SimulatedFile {
   }
 
   write(chunk: Uint8Array, position: number): void {
-    this.modifiedMs++;
+    this.#touch();
     const end = position + chunk.length;
     if (end > this.content.length) {
       const larger = Buffer.alloc(Math.max(end, this.content.length * 2));
@@ -48,7 +56,7 @@ export class SimulatedFile {
   }
 
   resize(length: number): void {
-    this.modifiedMs++;
+    this.#touch();
     if (length < this.content.length) this.content.fill(0, length);
     if (length < this.length) {
       this.#cutTo = Math.min(this.#cutTo, length);
