@@ -77,15 +77,13 @@ async function run(
   return starts.length === 1 ? last : undefined;
 }
 
-/** Starts the stopped nodes, and resolves when they serve clients: for a single broker, to what it announces. */
-export async function startInstance(
+/** A stopped instance is not left half started. */
+function runOrRollBack(
+  starts: readonly PreparedStart[],
   instance: LocalInstance,
   context: LifecycleContext,
-  selection: Selection = {},
 ): Promise<StartupInfo | undefined> {
-  const starts = await prepare(instance, context, selection, false);
   return run(starts, instance, context).catch(async (error: unknown) => {
-    // A stopped instance is not left half started.
     const current =
       starts.length > 1 &&
       !instance.isRunning &&
@@ -93,6 +91,15 @@ export async function startInstance(
     if (current) await stopInstance(current, context);
     throw error;
   });
+}
+
+/** Starts the stopped nodes, and resolves when they serve clients: for a single broker, to what it announces. */
+export async function startInstance(
+  instance: LocalInstance,
+  context: LifecycleContext,
+  selection: Selection = {},
+): Promise<StartupInfo | undefined> {
+  return runOrRollBack(await prepare(instance, context, selection, false), instance, context);
 }
 
 /** A node can only start with the metadata log of its cluster, which a running controller may have lost unnoticed. */
@@ -132,6 +139,6 @@ export async function restartInstance(
   return keepingUptime(instance, context.env, async () => {
     if (!(await stopInstance(instance, context, ids)))
       context.warn(`${instanceLabel(instance)} did not stop in time and was killed`);
-    return run(starts, instance, context);
+    return runOrRollBack(starts, instance, context);
   });
 }

@@ -164,6 +164,7 @@ describe('no start takes the port', () => {
     'lab: kill broker 1',
     'start',
   ]);
+  script('in a restart, which leaves no node running', 'classic', ['create', 'stop', 'alpha: create', 'restart']);
   script('of a running broker', 'alpha', [
     'create',
     'beta: create',
