@@ -88,11 +88,10 @@ async function runCommand(
   const container = context.file?.services.find(({ name }) => name === service);
   const environment =
     container && (options.isNewContainer ? container.environment : environmentAtUp(container, clusters));
-  const variables = containerVariables(
-    container?.hasUnknownVariables ? undefined : environment,
-    options.env ?? [],
-    io.env,
-  );
+  // After an error in an env file, variables count as empty, which stops only calls that delete or alter.
+  const isUnknown = container?.hasUnknownVariables === true;
+  const isInInvalidLine = isUnknown ? (): boolean => true : container?.isInInvalidLine;
+  const variables = containerVariables(environment && isUnknown ? {} : environment, options.env ?? [], io.env);
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   const noContainer = (): Error =>
     usageError(
@@ -100,7 +99,7 @@ async function runCommand(
       hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run a script with sh -c, or a Kafka tool: [[ottla compose exec ${shellWord(service)} ${example}]]`,
     );
   const target = { context: { ...context, io }, service, isNewContainer: options.isNewContainer === true };
-  const { image = '', mounts = [], hostName, isInInvalidLine } = container ?? {};
+  const { image = '', mounts = [], hostName } = container ?? {};
   const workingDirectory = options.workdir ? posix.resolve('/', options.workdir) : container?.workingDirectory;
   const files = new ContainerFiles(mounts);
   const toolFiles = new ToolFiles({

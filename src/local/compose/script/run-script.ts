@@ -69,7 +69,7 @@ export async function runScript(command: readonly string[], host: ScriptHost): P
     ...image,
     files: interpreterFiles(host.files, run),
     isInit: host.isInit,
-    isUnknownVariable: (name) => run.isUnknownVariable(name),
+    isUnknownVariable: (name) => run.isUnknownVariable(name) || host.service.isInInvalidLine?.(name) === true,
     run: runProgram,
     probe: guarded((call) => probes.answer(call)),
   });

@@ -37,12 +37,8 @@ export class ScriptRun implements FileAccess {
     this.dispatch = async (call) => dispatch(call, this);
   }
 
-  mayLackServiceVariable(name: string): boolean {
-    return !this.host.hasServiceVariables || this.host.service.isInInvalidLine?.(name) === true;
-  }
-
   isUnknownVariable(name: string): boolean {
-    return IMAGE_VARIABLE.test(name) || (this.mayLackServiceVariable(name) && !/^\d/.test(name));
+    return IMAGE_VARIABLE.test(name) || (!this.host.hasServiceVariables && !/^\d/.test(name));
   }
 
   /** The result of a command that needs something that ottla lacks. */

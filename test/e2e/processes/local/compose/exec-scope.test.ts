@@ -91,6 +91,12 @@ test.each([
     expect(await topicsOf('west')).toContain('orders\n');
     expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('$PREFIX is unknown') });
   }
+  const tool = 'kafka-topics --bootstrap-server west:9092';
+  expect(await run('compose run tools bash -c', `${tool} --delete --topic "$PREFIX.*"`)).toMatchObject({ code: 1 });
+  expect(await run('compose run tools bash -c', `${tool} --list $PREFIX`)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('orders\n'),
+  });
 });
 
 test('--zookeeper means the cluster of that ZooKeeper', async () => {
