@@ -80,7 +80,7 @@ export async function execScript(
       io,
       command: typeof script === 'string' ? ['bash', '-c', script] : script,
       service: serviceWith({}),
-      variables: { values: { PREFIX: 'tmp-', EMPTY: '' }, hasServiceVariables: true },
+      variables: { values: { PREFIX: 'tmp-', EMPTY: '' }, mayLackVariable: () => false },
       noContainer: () => new Error('no container'),
       isListening: (address) => address === 'kafka:9092' || undefined,
       async runTool({ name, args }, _files, { stdin = io.stdin }) {

@@ -74,7 +74,7 @@ class ExecHost {
         service,
         isListening,
         env: variables.values,
-        hasServiceVariables: variables.hasServiceVariables,
+        mayLackVariable: variables.mayLackVariable,
         files: this.#files,
         gaps: this.#gaps,
         clock: io.clock,
@@ -119,7 +119,7 @@ class ExecHost {
     const { service, variables } = this.#script;
     const variable = names.find((name) => /^\$\D/.test(name))?.slice(1);
     const cause =
-      variables.hasServiceVariables || variable === undefined
+      variable === undefined || !variables.mayLackVariable(variable)
         ? ''
         : `; the compose file or an env file is missing or invalid, or gives ${service.name} other variables than at up`;
     const subject = names.every((name) => name.startsWith('$'))

@@ -15,7 +15,7 @@ import { addressInContainer, isListening } from './exec-addresses.ts';
 import { ToolFiles } from './exec-files.ts';
 import type { ShellOptions } from './exec-shell.ts';
 import { invocationOf, runTool } from './exec-tool.ts';
-import { containerVariables, environmentAtUp } from './exec-variables.ts';
+import { containerVariables, environmentAtUp, environmentNamesAtUp } from './exec-variables.ts';
 import { defineSubcommand } from './subcommand.ts';
 
 const IGNORED_OPTIONS = '-i, --interactive | -t, --tty | -T, --no-TTY | -d, --detach | -u, --user <user>';
@@ -91,7 +91,8 @@ async function runCommand(
   // After an error in an env file, variables count as empty, which stops only calls that delete or alter.
   const isUnknown = container?.hasUnknownVariables === true;
   const isInInvalidLine = isUnknown ? (): boolean => true : container?.isInInvalidLine;
-  const variables = containerVariables(environment && isUnknown ? {} : environment, options.env ?? [], io.env);
+  const names = environmentNamesAtUp(service, clusters)?.concat(Object.keys(container?.environment ?? {}));
+  const variables = containerVariables(environment && isUnknown ? {} : environment, options.env ?? [], io.env, names);
   const example = `kafka-topics --bootstrap-server ${shellWord(addressInContainer(clusters, service))} --list`;
   const noContainer = (): Error =>
     usageError(

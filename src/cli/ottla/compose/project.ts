@@ -10,7 +10,7 @@ import type { KeepsData, StoredLocation } from '../../../local/compose/container
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from '../../../local/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { environmentDigest } from './exec-variables.ts';
+import { environmentDigest, environmentNames } from './exec-variables.ts';
 import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-projects.ts';
 
 /** Compose metadata of a cluster, stored in compose.json in its directory. */
@@ -37,6 +37,8 @@ export interface ComposeMetadata extends StoredLocation {
   readonly hasMountedQuorum?: boolean;
   /** A digest of each service's variables at the last `up`. Not written up to version 0.7.0. */
   readonly environmentDigests?: Readonly<Record<string, string>>;
+  /** The names of these variables, where all were known. */
+  readonly environmentNames?: Readonly<Record<string, readonly string[] | undefined>>;
 }
 
 /** The name of a user, with the compose file and the service that create it. */
@@ -165,7 +167,9 @@ export class ComposeProject {
   /** Saves a new or changed cluster. Throws ClusterError when the directory contains other files. */
   write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
     const { spec, serviceNames, keepsData, dataLocation } = planned;
-    const digests = (this.#file?.allServices ?? []).map((service) => [service.name, environmentDigest(service)]);
+    const services = this.#file?.allServices ?? [];
+    const digests = services.map((service) => [service.name, environmentDigest(service)]);
+    const names = services.map((service) => [service.name, environmentNames(service)]);
     const directory = planned.existing?.directory ?? this.#freeDirectory(planned);
     const layout = new ClusterLayout(directory, nodeFileSystem);
     if (nodeFileSystem.exists(layout.composeStatePath) && !layout.hasComposeState()) {
@@ -186,6 +190,7 @@ export class ComposeProject {
       users: previous?.users ?? [],
       hasMountedQuorum: previous === undefined || previous.hasMountedQuorum === true,
       environmentDigests: { ...previous?.environmentDigests, ...Object.fromEntries(digests) },
+      environmentNames: { ...previous?.environmentNames, ...Object.fromEntries(names) },
     };
     writeComposeMetadata(cluster, metadata);
     return { directory, cluster, metadata, spec, serviceNames, keepsData, dataLocation, joinableQuorumKeys: [] };

@@ -126,7 +126,7 @@ async function interpret(
       service,
       files,
       env: service.environment,
-      hasServiceVariables: true,
+      mayLackVariable: () => false,
       gaps: recorder.gaps,
       guesses: recorder.guesses,
       clock: systemClock,

@@ -9,8 +9,8 @@ import type { Guesses } from './guesses.ts';
 export interface ScriptHost {
   readonly service: Pick<ComposeService, 'image' | 'hostName' | 'workingDirectory' | 'isInInvalidLine'>;
   readonly env: Variables;
-  /** False when `env` may lack variables of the service. */
-  readonly hasServiceVariables: boolean;
+  /** True when `env` may lack this variable although the service sets it. */
+  readonly mayLackVariable: (name: string) => boolean;
   readonly files: ContainerFiles;
   readonly gaps: Gaps;
   /** Only an init script acts on a guess. */

@@ -89,14 +89,14 @@ export class Probes {
 
   async #answer(call: Call): Promise<Result> {
     const run = this.#run;
-    const { gaps, files, isInit, hasServiceVariables } = run.host;
+    const { gaps, files, isInit, mayLackVariable } = run.host;
     const last = call.args.at(-1) ?? '';
     const path = posix.resolve(call.cwd, last);
     switch (call.name) {
       case 'unset':
         return print(unsetValue(call, run));
       case 'optional':
-        if (!call.variables.has(last)) gaps.add(`$${last}`, hasServiceVariables ? 'assumed' : 'missing');
+        if (!call.variables.has(last)) gaps.add(`$${last}`, mayLackVariable(last) ? 'missing' : 'assumed');
         return SUCCESS;
       case 'placeholder':
         return print(gaps.addFrom(last));

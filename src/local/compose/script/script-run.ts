@@ -38,7 +38,7 @@ export class ScriptRun implements FileAccess {
   }
 
   isUnknownVariable(name: string): boolean {
-    return IMAGE_VARIABLE.test(name) || (!this.host.hasServiceVariables && !/^\d/.test(name));
+    return IMAGE_VARIABLE.test(name) || (this.host.mayLackVariable(name) && !/^\d/.test(name));
   }
 
   /** The result of a command that needs something that ottla lacks. */

@@ -51,7 +51,13 @@ function storeGuess(keepsData: boolean | 'always'): void {
   const metadata = JSON.parse(readFileSync(path, 'utf8'));
   writeFileSync(
     path,
-    JSON.stringify({ ...metadata, keepsData, dataLocation: undefined, environmentDigests: undefined }),
+    JSON.stringify({
+      ...metadata,
+      keepsData,
+      dataLocation: undefined,
+      environmentDigests: undefined,
+      environmentNames: undefined,
+    }),
   );
 }
 

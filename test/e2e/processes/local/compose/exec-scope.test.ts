@@ -72,6 +72,31 @@ test("a script has the service's variables of the up, or does not run", async ()
   expect([await topicsOf('west'), await topicsOf('east')]).toEqual(['orders\n', 'orders\ntmp-1\n']);
 });
 
+test('a variable that the service never had stays empty after its other variables change', async () => {
+  const script = 'kafka-topics --bootstrap-server localhost:9092 --list $EXTRA';
+  expect(await run('compose exec west bash -c', script, { STAGE: '' })).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('orders\n'),
+  });
+});
+
+test.each([
+  [{ environment: ['PREFIX=tmp'] }, {}],
+  [{}, { environment: ['PREFIX=tmp'] }],
+  [{ env_file: 'missing.env' }, { environment: ['OTHER=1'] }],
+  [{ environment: ['PREFIX = tmp'] }, { environment: ['OTHER=1'] }],
+])('a script deletes nothing in a service that had %j at up and now has %j', async (atUp, now) => {
+  const tools = { image: 'apache/kafka', command: 'sleep 1', profiles: ['tools'] };
+  onTestFinished(() => writeFile());
+  writeFile({ edited: { ...tools, ...atUp } });
+  expect(await run('compose up -d')).toMatchObject({ code: 0 });
+  writeFile({ edited: { ...tools, ...now } });
+  const script = `kafka-topics --bootstrap-server west:9092 --delete --topic "\${PREFIX:-}.*"`;
+  const result = await run('compose exec edited bash -c', script);
+  expect(await topicsOf('west')).toContain('orders\n');
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('$PREFIX is unknown') });
+});
+
 test.each([
   [{ env_file: 'missing.env' }, 'a.env', ''],
   [{ env_file: 'a.env' }, 'a.env', `PREFIX=\${UNSET:?}`],
