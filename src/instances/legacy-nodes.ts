@@ -3,7 +3,7 @@
  * registry entry that this process can see. The lock file of a data directory names the process that uses it.
  */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
@@ -15,6 +15,8 @@ import type { ClusterSpec } from '../local/cluster/layout.ts';
 /** The process of an earlier release that uses a data directory. */
 export interface LegacyNode extends ProcessIdentity {
   readonly dataDir: string;
+  /** When it wrote the lock file. */
+  readonly startedAtMs: number;
 }
 
 type LockFile = ProcessIdentity & Partial<Record<'version' | 'boot' | 'pidNamespace', string>>;
@@ -47,7 +49,8 @@ export function findLegacyNodes(
     const lock = readJson<LockFile>(path);
     if (!lock || lock.version !== undefined || knownPids.includes(lock.pid) || !isPidInUse(lock.pid)) return [];
     if (lock.boot !== bootId() || lock.pidNamespace !== pidNamespace() || !holdsLock(lock.pid, path)) return [];
-    return { pid: lock.pid, startedAt: lock.startedAt, dataDir };
+    const startedAtMs = attempt(() => statSync(path).mtimeMs);
+    return startedAtMs === undefined ? [] : { pid: lock.pid, startedAt: lock.startedAt, dataDir, startedAtMs };
   });
 }
 

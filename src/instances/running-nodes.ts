@@ -219,9 +219,7 @@ function legacyEntry(node: LegacyNode): RunningNode | [] {
   const [, entry] = inTmp.find(([, { pid, startedAt }]) => pid === node.pid && startedAt === node.startedAt) ?? [];
   if (entry !== undefined) return isVisible(entry) ? { dataDir: node.dataDir, ...entry } : [];
   const fields = fieldsFromCluster(node) ?? fieldsFromDataDir(node);
-  return fields === undefined
-    ? []
-    : { ...node, ...fields, startedAtMs: 0, scope: processScope(), network: networkNamespace() };
+  return fields === undefined ? [] : { ...node, ...fields, scope: processScope(), network: networkNamespace() };
 }
 
 /** The nodes of this data home that are verified to be running on this machine. Removes stale entries. Never throws. */

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
-import { IS_WINDOWS } from '../../../support/system.ts';
+import { IS_WINDOWS, tempDirEnv } from '../../../support/system.ts';
 import { liveReleasesSince } from '../../releases/builds.ts';
 import { Run } from './run.ts';
 import { SETUPS } from './setups.ts';
@@ -255,3 +255,14 @@ describe('with another instance selected', () => {
   script('stop means the running one', 'alpha', [...selectBeta, 'create', 'stop without a name']);
   script('the default cluster is not created', '| lab', ['create', 'select', 'cluster: create, port B']);
 });
+
+test.each(liveReleasesSince('0.5.0'))(
+  'a newer cluster of %s is the default target with any TMPDIR',
+  async (release) => {
+    await using run = await Run.create(0, () => 0);
+    const { machine, ports } = run;
+    const start = `ottla cluster start -d --brokers 2 --port ${ports['port A']}`.split(' ');
+    expect(await machine.run([start], { release, env: tempDirEnv(machine.root) })).toMatchObject({ code: 0 });
+    expect(await machine.markedInstances()).toEqual(['cluster']);
+  },
+);
