@@ -27,6 +27,7 @@ const RETRY_BACKOFF_MS = 50;
 const RETRIABLE: ReadonlySet<string> = new Set([
   'DUPLICATE_BROKER_REGISTRATION',
   'REQUEST_TIMED_OUT',
+  'STALE_BROKER_EPOCH',
   'UNKNOWN_SERVER_ERROR',
 ]);
 
@@ -208,8 +209,7 @@ export class BrokerLifecycle {
       (response) => {
         this.#isHeartbeatPending = false;
         if (response instanceof KafkaError) {
-          if (!this.#isClosed) this.#options.logger.warn(`heartbeat failed: ${response.errorName}`);
-          this.#scheduleNext(RETRY_BACKOFF_MS);
+          this.#heartbeatFailed(response);
           return;
         }
         if (offlineLogDirs.length === this.#offlineDirectories.length) {
@@ -221,6 +221,17 @@ export class BrokerLifecycle {
         this.#scheduleNext(this.#onMayShutDown === undefined ? undefined : RETRY_BACKOFF_MS);
       },
     );
+  }
+
+  #heartbeatFailed(error: KafkaError): void {
+    if (this.#isClosed) return;
+    this.#options.logger.warn(`heartbeat failed: ${error.errorName}`);
+    // A delayed request of the previous process can replace the registration. Until the broker has caught up, it has
+    // not acted in its epoch, and so may take another.
+    if (error.errorName === 'STALE_BROKER_EPOCH' && !this.#isCaughtUp && !this.#wantsShutDown) {
+      this.#brokerEpoch = -1;
+      this.#registrationFailed(error);
+    } else this.#scheduleNext(RETRY_BACKOFF_MS);
   }
 
   #scheduleNext(delayMs = this.#options.config.number('broker.heartbeat.interval.ms')): void {
