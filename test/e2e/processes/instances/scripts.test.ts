@@ -254,6 +254,11 @@ describe('with another instance selected', () => {
   ]);
   script('stop means the running one', 'alpha', [...selectBeta, 'create', 'stop without a name']);
   script('the default cluster is not created', '| lab', ['create', 'select', 'cluster: create, port B']);
+  script('the default cluster is created beside another kind', '| shop classic', [
+    'create',
+    'select',
+    'cluster: create, port B',
+  ]);
 });
 
 test.each(liveReleasesSince('0.5.0'))(

@@ -55,7 +55,7 @@ export const create: Step<Setup> = async (run, setup) => {
   mkdirSync(machine.diskOf(setup.label), { recursive: true });
   writeFiles(plan);
   const result = await runComplete(run, plan, release);
-  if (setup === DEFAULT_CLUSTER && model.selected !== undefined && model.selected.setup.kind !== 'broker') {
+  if (setup === DEFAULT_CLUSTER && model.selected?.setup.family === 'cluster') {
     expectFailure(result, `"${model.selected.name}" is selected`);
   } else if (holder !== undefined) {
     await expectPortError(run, result, holder);
