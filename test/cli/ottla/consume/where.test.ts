@@ -48,7 +48,9 @@ sharedSetup(async () => {
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
   for (const topic of topics) await producer.connectTopic(topic);
   for (let i = 0; i < 80; i++) {
-    const [topic, partition, total] = [i % 4 === 0 ? 'typed' : 'plain', random.int(2), random.int(20)];
+    // With any seed, these match the search that is combined with other options.
+    const isMatch = [5, 20, 41, 62].includes(i);
+    const [topic, partition, total] = [i % 4 === 0 ? 'typed' : 'plain', random.int(2), isMatch ? 15 : random.int(20)];
     const prices = Array.from({ length: random.int(3) }, () => random.int(20));
     const plain = { total: i % 9 === 1 ? null : total, id: LARGE + BigInt(random.int(3)), name: pick(NAMES), prices };
     const facts: Facts = {
@@ -57,7 +59,7 @@ sharedSetup(async () => {
       offset: records.filter((other) => other.topic === topic && other.partition === partition).length,
       timeMs: START_MS + 1000 * i,
       key: pick([null, 'k1', 'k12', 'x1']),
-      trace: pick([undefined, 'abc', 'abd', 'a c']),
+      trace: isMatch ? 'abc' : pick([undefined, 'abc', 'abd', 'a c']),
       order: i % 7 === 3 ? null : topic === 'typed' ? { total } : plain,
     };
     records.push(facts);
