@@ -40,9 +40,12 @@ const PATIENCE_MS = 10_000;
 const PATIENCE_TURNS = 100;
 /** A response counts as missing after this time in any case. */
 const MAX_PATIENCE_MS = 100_000;
-/** Log lines that strange requests may cause. The first kind is the broker's advice about a client. */
+/**
+ * Log lines that strange requests may cause. The first kind is the broker's advice about a client, and the last is its
+ * warning after a valid CreatePartitions for an internal topic.
+ */
 const EXPECTED_LOG =
-  /^ottla: (?:a )?client .*at 127\.0\.0\.1 |closing the connection|was not created automatically|a peer names .* as the leader of epoch|gets no marker|client metrics/;
+  /^ottla: (?:a )?client .*at 127\.0\.0\.1 |closing the connection|was not created automatically|a peer names .* as the leader of epoch|gets no marker|client metrics|^ottla: __\w+ has \d+ partitions now\. /;
 /**
  * Kafka answers these with UNKNOWN_SERVER_ERROR, too: for a negative producer id or epoch, an unknown acquire mode, share state
  * that does not exist, a token's owner without a type, or a question about tokens to a controller. An exception in their
