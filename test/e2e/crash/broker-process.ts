@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository, type ServeReady } from '../../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../../support/raw-client.ts';
@@ -14,9 +14,15 @@ export interface Ending {
   readonly signal: NodeJS.Signals | null;
 }
 
+function hasRecords(logDir: string): boolean {
+  const sizeOf = (name: string): number => statSync(join(logDir, name), { throwIfNoEntry: false })?.size ?? 0;
+  return existsSync(logDir) && readdirSync(logDir).some((name) => name.endsWith('.log') && sizeOf(name) > 0);
+}
+
 /** A process of `ottla serve` on the directory of a run. */
 export class Life {
   readonly #child: ChildProcess;
+  readonly #dataDir: string;
   readonly #connections: KafkaConnection[] = [];
   #stdout = '';
   #stderr = '';
@@ -29,6 +35,7 @@ export class Life {
 
   /** @param plan undefined for a life without a fault */
   constructor(dataDir: string, plan: RoundPlan | undefined) {
+    this.#dataDir = dataDir;
     const configPath = `${dataDir}.properties`;
     writeFileSync(configPath, [...(plan?.properties ?? [])].map(([name, value]) => `${name}=${value}\n`).join(''));
     const disk = JSON.stringify({ directory: dataDir, fault: plan?.fault, speed: plan?.speed ?? 1 });
@@ -67,6 +74,17 @@ export class Life {
   /** The lines that the broker itself has printed on stderr. */
   get said(): string[] {
     return this.#stderr.split('\n').filter((line) => line !== '' && !line.startsWith(DISK_LINE_PREFIX));
+  }
+
+  /** True when the broker could not open a log that has no records yet. */
+  get waitsToCreateLog(): boolean {
+    const failures = [...this.#stderr.matchAll(/the log of (\S+) cannot be opened, trying again later/g)];
+    return failures.some(([, name = '']) => !hasRecords(join(this.#dataDir, name)));
+  }
+
+  /** Lets the disk work again. */
+  endFault(): void {
+    this.signal('SIGURG');
   }
 
   async connect(): Promise<KafkaConnection> {

@@ -25,6 +25,10 @@ process.once('SIGUSR2', () => {
 process.once('SIGTERM', () => {
   hasStarted ||= fault?.from === 'stop';
 });
+// It sends SIGURG to end a fault.
+process.on('SIGURG', () => {
+  if (failing !== undefined) failing.changes = 0;
+});
 
 function isBelow(file) {
   return typeof file === 'string' && file.startsWith(directory);

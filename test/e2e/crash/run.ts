@@ -18,6 +18,8 @@ export interface CrashOptions {
   readonly directory: string;
   readonly faults?: readonly FaultKind[];
   readonly fromRound?: number;
+  /** Replaces these parts of each round's random plan. */
+  readonly plan?: Partial<RoundPlan>;
   /** Tells whether to begin another round. */
   readonly goesOn: (totals: Totals) => boolean;
   readonly onRound?: (totals: Totals, outcome: RoundOutcome) => void;
@@ -73,7 +75,7 @@ export async function runCrashes(options: CrashOptions): Promise<CrashResult> {
   for (let round = options.fromRound ?? 1; options.goesOn(totals); round++) {
     keepCopy(options.directory);
     const plan = planRound(seededRandom(options.seed * 1_000_003 + round), round, options.faults ?? FAULT_KINDS);
-    const outcome = await runRound(options, world, plan, totals);
+    const outcome = await runRound(options, world, { ...plan, ...options.plan }, totals);
     totals.rounds++;
     totals.acknowledgedRecords = world.acknowledgedRecords;
     totals.acknowledgedChanges = world.acknowledgedChanges;
@@ -147,7 +149,7 @@ async function live(
     if (life.fault === undefined) problems.push(problem);
   };
   try {
-    const found = await inTime('the check', checkWorld(await life.connect(), world));
+    const found = await inTime('the check', check(life, world));
     totals.checks++;
     life.mark('checked');
     problems.push(...found);
@@ -162,6 +164,13 @@ async function live(
     // A failing disk may prevent the check; it is repeated after the next start.
     if (life.fault === undefined || life.ending === undefined) endedWithBroker(error);
   }
+}
+
+/** Checks the data. No broker can create a log on a full disk, so the fault ends when the broker waits to create one. */
+async function check(life: Life, world: World): Promise<string[]> {
+  const connection = await life.connect();
+  const timer = setInterval(() => life.waitsToCreateLog && life.endFault(), 100);
+  return checkWorld(connection, world).finally(() => clearInterval(timer));
 }
 
 /**
