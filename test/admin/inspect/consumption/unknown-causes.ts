@@ -47,5 +47,5 @@ export const mayBeUnknown: Covers = (it, offset) => {
   const isLag = it.committed !== undefined && !isCommitted(it, offset) && !it.passed.has(offset);
   if (!isGone(it, offset) && (isLag || it.slots[offset] === 'filler')) return false;
   if (Object.values(CAUSES).some((covers) => covers(it, offset))) return true;
-  return it.group.isPinned ? isUnknownWhenPinned(it, offset) : isUnattributable(it) && isReached(it, offset);
+  return isUnknownWhenPinned(it, offset) || (!it.group.isPinned && isUnattributable(it) && isReached(it, offset));
 };
