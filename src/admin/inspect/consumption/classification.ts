@@ -15,6 +15,7 @@ import type { LogOffsets } from '../topics.ts';
 import {
   areConcurrent,
   type ConsumerSession,
+  deliveryAfterGap,
   type FetchChain,
   fetchedOffsetsOf,
   matchChains,
@@ -133,7 +134,7 @@ function classifyGaps(
   const mayHaveFetchedEarlier = memberId === '' || history.restoredMembers.length > 0;
   const isComplete = history.completeSinceMs <= (mayHaveFetchedEarlier ? 0 : connectedMs);
   const withoutHistory = gaps.map(([offset, endOffset]) => {
-    const after = deliveries.find(({ firstOffset }) => firstOffset >= endOffset);
+    const after = deliveryAfterGap(offset, endOffset, matching);
     const logStartOffset = after?.logStartOffset ?? logStartAt(firstMs, history, log);
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;

@@ -219,6 +219,29 @@ export function skippedOffsetsOf(chain: FetchChain, fromOffset: number, matching
   return subtract(union(atStart, inside), fetchedOffsetsOf([chain]));
 }
 
+/**
+ * The first delivery after a gap. Where a concurrent chain found more of the gap deleted, its delivery counts: either chain may be the
+ * group's, and those records were deleted unread in both cases.
+ */
+export function deliveryAfterGap(
+  offset: number,
+  endOffset: number,
+  matching: readonly FetchChain[],
+): DeliveryView | undefined {
+  const [first, ...later] = matching
+    .flatMap((chain) => {
+      const delivery = chain.deliveries.find(({ firstOffset }) => firstOffset >= endOffset);
+      return delivery === undefined ? [] : { chain, delivery };
+    })
+    .sort((a, b) => a.delivery.firstMs - b.delivery.firstMs);
+  if (first === undefined) return undefined;
+  const deletedUntil = ({ logStartOffset }: DeliveryView): number =>
+    Math.min(endOffset, Math.max(offset, logStartOffset));
+  return later
+    .filter(({ chain }) => areConcurrent(chain, first.chain))
+    .reduce((most, { delivery }) => (deletedUntil(delivery) > deletedUntil(most) ? delivery : most), first.delivery);
+}
+
 /** The offsets that the members of a group may have received until some time, without committing them. */
 export function sentToMembers(groupId: string, untilMs: number, all: readonly FetchChain[]): OffsetRanges {
   const chains = all.filter((chain) => matchesGroup(chain, groupId));

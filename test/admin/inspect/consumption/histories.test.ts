@@ -57,6 +57,7 @@ test.each([
   ['after a restart, an uncommitted start of a consumer with assign() is lag', 820300166],
   ['a restored member keeps its client id when a producer commits for it', 941000243],
   ['an uncommitted start with assign() may be that of a twin that reads other partitions', 586630640],
+  ["a twin's start at the end does not turn deleted records into skipped ones", 749444027],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */
