@@ -130,8 +130,9 @@ function classifyGaps(
 ): OffsetRanges {
   const { memberId, connectedMs, beforeOffset, firstMs } = session;
   const deliveries = matching.flatMap((chain) => chain.deliveries).sort((a, b) => a.firstMs - b.firstMs);
-  // A client outside the group, or a restored member before this one, may have fetched at any time.
-  const mayHaveFetchedEarlier = memberId === '' || history.restoredMembers.length > 0;
+  // A client outside the group, or a member from before the history, may have fetched at any time.
+  const hadEarlierMembers = history.restoredMembers.length > 0 || (history.series[0]?.beforeOffset ?? null) !== null;
+  const mayHaveFetchedEarlier = memberId === '' || hadEarlierMembers;
   const isComplete = history.completeSinceMs <= (mayHaveFetchedEarlier ? 0 : connectedMs);
   const withoutHistory = gaps.map(([offset, endOffset]) => {
     const after = deliveryAfterGap(offset, endOffset, matching);
@@ -139,7 +140,9 @@ function classifyGaps(
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;
     const isFromEnd = followsReset && after?.isFromEnd === true;
-    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, matching, history));
+    // Only the offset ties a start to a client outside the group.
+    const isOwnStart = memberId === '' ? after?.firstOffset === endOffset : !isStartLost(session, matching, history);
+    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && isOwnStart);
     const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
     if (classification.mark('deleted', offsetRange(from, Math.min(endOffset, logStartOffset))).length > 0)
       classification.lastDataLossAtMs = after?.firstMs ?? firstMs;

@@ -72,10 +72,11 @@ export class Consumer {
   readonly places = new Map<PartitionLedger, Place>();
   memberId = '';
   generation = -1;
+  /** True once it has committed to the present coordinator. */
+  hasCommitted = false;
   readonly #connections = new Map<string, KafkaConnection>();
   readonly #addresses = new Map<PartitionLedger | 'coordinator', string>();
   #joinCount = 0;
-  #hasCommitted = false;
 
   constructor(settings: ConsumerSettings) {
     this.settings = settings;
@@ -194,7 +195,7 @@ export class Consumer {
       const start = committed >= 0 ? committed : await this.#resetOffset(ledger);
       if (this.settings.isChecked) ledger.consumer = { start, position: start };
       if (this.settings.isChecked)
-        ledger.isConsumerAnonymous = this.settings.protocol === 'assign' && !this.#hasCommitted;
+        ledger.isConsumerAnonymous = this.settings.protocol === 'assign' && !this.hasCommitted;
       if (this.settings.protocol !== 'assign') Object.assign(ledger, { hasHadMember: true, wasAssigned: true });
       this.seek(ledger, start);
       await this.fetch(ledger, 1);
@@ -295,7 +296,7 @@ export class Consumer {
         return (isStored || mayFail) && { isStored };
       },
     );
-    this.#hasCommitted ||= isStored;
+    this.hasCommitted ||= isStored;
     if (isStored && this.settings.isChecked) for (const [ledger, { position }] of this.places) ledger.commit(position);
   }
 }

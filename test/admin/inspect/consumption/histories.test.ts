@@ -58,6 +58,10 @@ test.each([
   ['a restored member keeps its client id when a producer commits for it', 941000243],
   ['an uncommitted start with assign() may be that of a twin that reads other partitions', 586630640],
   ["a twin's start at the end does not turn deleted records into skipped ones", 749444027],
+  ['records that a member processed without a commit before a restart do not count as deleted', 600000464],
+  ['a start in a partition that a consumer with assign() gave up may be that of a twin', 600000191],
+  ["after a restart, a twin's start beyond the commit proves no skip", 600000356],
+  ['after a restart, an uncommitted start with assign() in a new partition is lag', 600030005],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */

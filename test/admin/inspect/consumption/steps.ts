@@ -238,6 +238,7 @@ const forget: Step = async (it) => {
     ledger.isConsumerAnonymous = it.protocol === 'assign';
     ledger.isStartForgotten = ledger.committed === undefined;
   }
+  for (const consumer of it.consumers) consumer.hasCommitted = false;
   it.close();
   await it.stage.forget(it.groupId);
 };

@@ -29,8 +29,14 @@ const CAUSES: Readonly<Record<string, Covers>> = {
 };
 
 /** The last two causes: a reconnected consumer with `assign()`, and a shared client id with a reconnect or `assign()`. */
-export function isUnattributable({ group, hasReconnected, hasNamesakes, isReadByTwin }: PartitionLedger): boolean {
-  const isClientIdShared = hasNamesakes || isReadByTwin;
+export function isUnattributable({
+  group,
+  hasReconnected,
+  hasNamesakes,
+  hasTwin,
+  isReadByTwin,
+}: PartitionLedger): boolean {
+  const isClientIdShared = hasNamesakes || hasTwin || isReadByTwin;
   return (group.usesAssign && hasReconnected) || (isClientIdShared && (hasReconnected || group.usesAssign));
 }
 
@@ -47,5 +53,5 @@ export const mayBeUnknown: Covers = (it, offset) => {
   const isLag = it.committed !== undefined && !isCommitted(it, offset) && !it.passed.has(offset);
   if (!isGone(it, offset) && (isLag || it.slots[offset] === 'filler')) return false;
   if (Object.values(CAUSES).some((covers) => covers(it, offset))) return true;
-  return isUnknownWhenPinned(it, offset) || (!it.group.isPinned && isUnattributable(it) && isReached(it, offset));
+  return it.group.isPinned ? isUnknownWhenPinned(it, offset) : isUnattributable(it) && isReached(it, offset);
 };
