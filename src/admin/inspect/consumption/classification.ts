@@ -353,7 +353,8 @@ function classifyUncommitted(
       subtract(union(jumped, offsetRange(from, history.completeFromOffset)), deletedRange),
       'history-lost',
     );
-  else
+  // The uncommitted start of a client outside the group ends with its connections.
+  else if (isLive || current.some(({ first }) => first.closedMs === null))
     classification.possibleLag = union(
       withoutHistory,
       classification.markUnknown(subtract(jumped, certain, deletedRange), 'ambiguous'),

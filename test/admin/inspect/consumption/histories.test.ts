@@ -62,6 +62,7 @@ test.each([
   ['a start in a partition that a consumer with assign() gave up may be that of a twin', 600000191],
   ["after a restart, a twin's start beyond the commit proves no skip", 600000356],
   ['after a restart, an uncommitted start with assign() in a new partition is lag', 600030005],
+  ['the uncommitted start of a consumer with assign() that has ended is lag', 630060170],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */
