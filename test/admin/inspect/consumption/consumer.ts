@@ -260,7 +260,7 @@ export class Consumer {
     if (!this.settings.isChecked) return;
     for (const offset of wanted) ledger.fetched.add(offset);
     for (let offset = from; offset < place.next; offset++)
-      if (ledger.slots[offset] === 'filler') ledger.fetchedFillers.add(offset);
+      if (ledger.slots[offset] !== 'record') ledger.fetchedFillers.add(offset);
   }
 
   /** Hands up to `count` fetched records to the application. */

@@ -37,7 +37,7 @@ export class PartitionLedger {
   /** The offsets that a library of the group has fetched, and those that it has handed to the application. */
   readonly fetched = new Set<number>();
   readonly processed = new Set<number>();
-  /** A broker cannot tell these from records once they are deleted. */
+  /** The fillers and compacted offsets in those fetches. A broker cannot tell them from records once they are deleted. */
   readonly fetchedFillers = new Set<number>();
   /** The offsets that a consumer or a commit had gone past while they still existed. */
   readonly passed = new Set<number>();
