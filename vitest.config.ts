@@ -1,4 +1,5 @@
 // test/README.md says which command runs which tests.
+import { posix } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
 import { compiledSources } from './test/runner/compiled-sources.ts';
@@ -76,8 +77,9 @@ export default defineConfig(() => {
       // With fewer workers than the maximum, vitest 3 ends a shared worker twice, and the run fails.
       minWorkers: WORKERS,
       maxWorkers: WORKERS,
-      // vitest does not see the imports among the compiled sources.
-      forceRerunTriggers: [`${ROOT.replaceAll('\\', '/')}/src/**`],
+      // vitest does not see the imports among the compiled sources. Its watcher takes the pattern for a path, and
+      // without the leading `**` it may then skip the files of `src`.
+      forceRerunTriggers: [posix.join('**', ROOT.replaceAll('\\', '/'), 'src/**')],
       coverage: { include: ['src/**'], exclude: ['src/services/web-ui/app/**'], reporter: ['text-summary', 'html'] },
     },
   };

@@ -112,6 +112,9 @@ test('watch mode runs each edit, survives a mistake, and shows the line of the s
     'test/word.test.ts',
     "import { test } from 'vitest'; import { word } from '../src/index.ts'; test('word', () => console.log('it is', word()));",
   );
+  // Links slow down the watcher's scan of the root, so it gets the rerun trigger before it finds `src`.
+  mkdirSync(join(root, 'empty'));
+  for (let i = 0; i < 50; i++) symlinkSync(join(root, 'empty'), join(root, `link${i}`), 'junction');
   const words = [VITEST, 'watch', 'test/word'];
   const watcher = new BackgroundProcess(process.execPath, words, { cwd: root });
   onTestFinished(async () => void (await watcher.stop()));
