@@ -28,6 +28,9 @@ export interface JobResult {
 /** A job that takes longer than this hangs. */
 const TIMEOUT_MS = 20 * 60_000;
 
+/** Holds the id of a job. Detached brokers leave the job's process group, but they inherit this variable. */
+export const JOB_ID_VARIABLE = 'SOAK_JOB_ID';
+
 /** The processes that have this text in their environment. */
 function processesWith(id: string): number[] {
   if (process.platform !== 'linux') {
@@ -59,9 +62,8 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
   chmodSync(directory, 0o755);
   const logPath = join(directory, 'output.log');
   const log = openSync(logPath, 'a');
-  // Detached brokers leave the job's process group, but they inherit this id.
   const id = randomUUID();
-  const env = { ...process.env, ...job.env, ...tempDirEnv(directory), SOAK_JOB_ID: id, NO_COLOR: '1' };
+  const env = { ...process.env, ...job.env, ...tempDirEnv(directory), [JOB_ID_VARIABLE]: id, NO_COLOR: '1' };
   const options = { cwd: repository, env, detached: !IS_WINDOWS };
   const child = spawn(process.execPath, job.args, { ...options, stdio: ['ignore', log, log] });
   closeSync(log);

@@ -3,9 +3,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { isKnownVariable } from '../../../runner/variables.ts';
 import { BackgroundProcess, createTempDir, freePort, run } from '../../../support/processes.ts';
 import { until } from '../../../support/wait.ts';
-import { type Job, runJob } from '../../soak/job.ts';
+import { JOB_ID_VARIABLE, type Job, runJob } from '../../soak/job.ts';
 import { generatedTestFiles, type Search, searchesMatching } from '../../soak/searches.ts';
 import { soak } from '../../soak/soak.ts';
 
@@ -69,7 +70,7 @@ describe('a job', () => {
       `net.createServer((it) => it.on('error', () => {})).listen(${port}, '127.0.0.1')`;
     const [own, other] = [await freePort(), await freePort()];
     const neighbor = new BackgroundProcess(process.execPath, ['--eval', serverAt(other)], {
-      env: { SOAK_JOB_ID: 'other' },
+      env: { [JOB_ID_VARIABLE]: 'other' },
     });
     onTestFinished(async () => void (await neighbor.stop('SIGKILL')));
     await until('the neighbor listens', () => isListening(other));
@@ -77,6 +78,10 @@ describe('a job', () => {
     expect(await stopAfter(detach, () => isListening(own))).toEqual({ status: 'stopped', report: [] });
     await expect.poll(() => isListening(own)).toBe(false);
     expect(await isListening(other)).toBe(true);
+  });
+
+  test('passes its id through vitest to the daemons that tests start', () => {
+    expect(isKnownVariable(JOB_ID_VARIABLE)).toBe(true);
   });
 });
 
