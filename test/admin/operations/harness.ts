@@ -1,7 +1,7 @@
 /** A cluster of three in this process, in which the items of cases are set up, and from which kafkajs reads their state. */
 import { join } from 'node:path';
 import kafkajs, { type Admin, type Kafka } from 'kafkajs';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { unwrapResults } from '../../../src/client/results.ts';
@@ -16,7 +16,7 @@ import { type FailingDisk, failingDisk } from '../../support/failing-disk.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
-import { connectTo } from '../../support/raw-client.ts';
+import { connectTo, produceBatch } from '../../support/raw-client.ts';
 import { LONG_TIMEOUT, until } from '../../support/wait.ts';
 import {
   type Case,
@@ -60,6 +60,14 @@ export class TestCluster {
   async kill(...ids: number[]): Promise<void> {
     await Promise.all(ids.map((id) => this.nodes.get(id)?.close()));
     for (const id of ids) this.nodes.delete(id);
+  }
+
+  /** Node 3 notices its full disk only when it writes, and replicas are placed at random. No record is stored. */
+  async produceToFullDisk(topic: string): Promise<void> {
+    const connection = await connectTo(this.nodes.get(3)?.bootstrapServers ?? '');
+    for (let partition = 0; partition < PARTITIONS; partition++)
+      await expect(produceBatch(connection, topic, partition, ['rejected'])).rejects.toThrow('produce failed');
+    connection.close();
   }
 
   /** Ends all faults, and waits until every replica is in sync. */

@@ -11,7 +11,17 @@ import type { FaultRule } from '../../../src/server/broker/faults/types.ts';
 import { pageServers } from '../../services/web-ui/web-ui-server.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
-import { BROKERS, type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';
+import {
+  BROKERS,
+  type Case,
+  type Change,
+  CONSUMED_TOPIC,
+  generateCase,
+  isOfGroups,
+  pick,
+  SCENARIOS,
+  type Scenario,
+} from './cases.ts';
 import { type TestCluster, testClusters } from './harness.ts';
 import { CLIENT_ID, type Connection, INTERFACES, type Interface, USER_INTERFACES } from './interfaces.ts';
 import { type Move, movesOf, predict } from './model.ts';
@@ -263,6 +273,7 @@ describe('each outcome is true', () => {
     const run = async (): Promise<Result[][]> => {
       await injectFault(cluster);
       const results = await runUnderFaults(generated, connectionOf);
+      if (injectFault === fillDisk) await cluster.produceToFullDisk(CONSUMED_TOPIC);
       await until('a broker is down or fenced', () => cluster.nodes.size < BROKERS || namesOf(last).some(isLeaderless));
       return [...results, ...(await runUnderFaults([last], connectionOf))];
     };

@@ -442,7 +442,13 @@ export class ReplicaManager {
 
   /** Appends records of this broker itself, e.g. group records, in one atomic write. */
   appendInternal(partition: Partition, batches: readonly Buffer[], options: AppendOptions = {}): AppendResult {
-    return partition.append(batches, -1, { origin: 'coordinator', ...options });
+    try {
+      return partition.append(batches, -1, { origin: 'coordinator', ...options });
+    } catch (error) {
+      if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR')
+        this.diskErrors.report(`records for ${partition} were rejected`, error);
+      throw error;
+    }
   }
 
   /** Resigns all leaderships for a clean shutdown, and completes all delayed requests. */

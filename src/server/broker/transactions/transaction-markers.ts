@@ -68,12 +68,8 @@ export class TransactionMarkers {
       if (partition === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
       requiredOffset = this.#append(partition, marker);
     } catch (error) {
-      const errorCode = errorCodeOf(error);
       if (!(error instanceof KafkaError)) logger.error(`appending a marker to ${partition} failed`, error);
-      else if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
-        replicaManager.diskErrors.report(`a marker for ${partition} was rejected`, error);
-      }
-      report(topic, index, errorCode);
+      report(topic, index, errorCodeOf(error));
       return;
     }
     const isReady = (): boolean => partition.checkEnoughReplicasReachOffset(requiredOffset) !== undefined;
