@@ -52,7 +52,10 @@ async function disturb(cluster: ReplicaCluster, random: { int(bound: number): nu
 
 let idleHistories = 0;
 
-test.each(seedsOf(1, 60))('replicas agree, and keep each acknowledged record once, in history %i', async (seed) => {
+/** In the last history, a cut loses an AlterPartition request or its response. */
+const SEEDS = [...seedsOf(1, 60), 645_830_092];
+
+test.each(SEEDS)('replicas agree, and keep each acknowledged record once, in history %i', async (seed) => {
   const cluster = new ReplicaCluster({ seed, minInsyncReplicas: 2 });
   clusters.push(cluster);
   await cluster.withTopic([IDS]);

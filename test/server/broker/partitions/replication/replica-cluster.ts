@@ -37,6 +37,7 @@ import { ControllerHarness, registration, uuid } from '../../../metadata/harness
 /** Node id of the controller in the network. */
 export const CONTROLLER = 100;
 const HEARTBEAT_MS = 300;
+const CONTROLLER_TIMEOUT_MS = 2000;
 const FETCH_VERSION = 18;
 
 /** The records of one produce request and its outcome. */
@@ -487,8 +488,19 @@ export class ReplicaCluster {
       again();
       return;
     }
+    // A cut loses the messages in flight. The real channel then times out, and sends the request again.
+    let isTimedOut = false;
+    const timer = broker.clock.schedule(CONTROLLER_TIMEOUT_MS, () => {
+      isTimedOut = true;
+      again();
+    });
+    const received = (result: T | KafkaError): void => {
+      timer.cancel();
+      if (!isTimedOut) reply(result);
+    };
     this.network.send(broker.id, CONTROLLER, () => {
-      const answered = (result: T | KafkaError): void => this.network.send(CONTROLLER, broker.id, () => reply(result));
+      const answered = (result: T | KafkaError): void =>
+        this.network.send(CONTROLLER, broker.id, () => received(result));
       Reflect.apply(this.controller.controller[method], this.controller.controller, [...args, answered]);
     });
   }
