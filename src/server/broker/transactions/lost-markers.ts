@@ -70,10 +70,10 @@ export class LostMarkers {
     // If the log is corrupt after its start, the open range may consist of several transactions.
     const isUncorrupted = !log.corruptions.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
-    const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(candidates);
+    const hasReliableTimestamps = this.#hasSharedClock && !candidates.some(({ wasClockSetBack }) => wasClockSetBack);
     const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
     const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
-    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBy(past, markerMs));
+    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));
     const [first] = candidates;
     if (isUncorrupted && first?.isComplete === true && isPrepared(first.record)) {
       if (isCertainMatch(first, open, history, markerMs)) return first.record;
@@ -171,12 +171,11 @@ function isCandidate({ producerEpoch, record }: PastTransaction, log: PartitionL
   return record.topics.some(({ name, partitions }) => name === log.topic && partitions.includes(log.partition));
 }
 
-function wasClockSetBack(transactions: readonly PastTransaction[]): boolean {
-  return transactions.some(({ record }, i) => record.updateTimeMs < (transactions[i - 1]?.record.updateTimeMs ?? 0));
-}
-
-function hasEndedBy({ record }: PastTransaction, timeMs: number): boolean {
-  return isPrepared(record) && record.startTimeMs < timeMs && record.updateTimeMs <= timeMs;
+/** @param markerMs the time of the producer's last marker before the open transaction */
+function hasEndedBefore({ record }: PastTransaction, open: OngoingTransaction, markerMs: number): boolean {
+  // Its marker would have fenced the open transaction, whatever the clock says.
+  if (record.producerEpoch > open.producerEpoch) return false;
+  return isPrepared(record) && record.startTimeMs < markerMs && record.updateTimeMs <= markerMs;
 }
 
 /** True when the first candidate must be the open transaction. */

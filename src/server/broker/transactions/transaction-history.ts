@@ -18,11 +18,14 @@ export interface PastTransaction {
   record: Transaction;
   /** True when all its markers were written. */
   isComplete: boolean;
+  /** True when one of its records has an earlier timestamp than a record before it. */
+  wasClockSetBack: boolean;
 }
 
 export interface TransactionHistory {
   readonly transactions: PastTransaction[];
   latest: Transaction;
+  maxTimeMs: number;
   /** The first record after the last gap in the log. Compaction or corruption may have removed earlier ones. */
   contiguousFrom: Transaction | undefined;
 }
@@ -45,7 +48,12 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
       const key = cursor.key();
       const record = key && attempt(() => decodeTransaction({ key, value: cursor.value() }).transaction);
       if (!record || !producerIds.has(record.producerId)) return;
-      const start = (): TransactionHistory => ({ transactions: [], latest: record, contiguousFrom: undefined });
+      const start = (): TransactionHistory => ({
+        transactions: [],
+        latest: record,
+        maxTimeMs: record.updateTimeMs,
+        contiguousFrom: undefined,
+      });
       add(getOrInsert(histories, record.producerId, start), record);
     });
   }
@@ -55,10 +63,13 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
 function add(history: TransactionHistory, record: Transaction): void {
   history.latest = record;
   history.contiguousFrom ??= record;
+  const wasClockSetBack = record.updateTimeMs < history.maxTimeMs;
+  if (!wasClockSetBack) history.maxTimeMs = record.updateTimeMs;
   const last = history.transactions.at(-1);
   const isOngoing = record.state === 'Ongoing';
   const isUnfinished = isOngoing || isPrepared(record);
   if (last?.isComplete === false) {
+    last.wasClockSetBack ||= wasClockSetBack;
     if (isUnfinished && last.record.state === 'Ongoing' && last.record.startTimeMs === record.startTimeMs) {
       last.record = record;
       return;
@@ -70,6 +81,7 @@ function add(history: TransactionHistory, record: Transaction): void {
       producerEpoch: isOngoing ? record.producerEpoch : undefined,
       record,
       isComplete: false,
+      wasClockSetBack,
     });
 }
 

@@ -33,6 +33,7 @@ const HARD_SEEDS: [seed: number, fault: string][] = [
   [113709076, 'a coordinator that meets damage while it loads'],
   [153169757, 'an I/O error on the file of rejected writes'],
   [836707944, 'a compaction after a power failure has emptied the leader epochs'],
+  [902677856, 'a power failure before the markers of a commit, after the clock was set back'],
 ];
 
 /** Runs the simulation in a process of its own. There the tests' own code is bundled, too, which makes it faster. */

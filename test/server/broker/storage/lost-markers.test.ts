@@ -1,10 +1,31 @@
 /** Goal: a transaction whose marker or index entry is lost gets its true outcome or an error, never that of the next transaction. */
-import { rmSync, truncateSync } from 'node:fs';
+import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
-import { CorruptibleBroker } from '../../../support/corruptible-broker.ts';
+import { maxTimestamp } from '../../../../src/common/records/record-batch.ts';
+import { batchPositions, CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
+
+/** Starts a broker with the topics `t` and `u`, whose clock is a minute ahead. */
+async function startAhead() {
+  const it = await CorruptibleBroker.start(['t', 'u']);
+  // A broker in the background has a copy of the system clock.
+  await it.stop('stop').then(() => it.start({ keepAlive: true }));
+  const nowMs = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => Date.now() + 60_000);
+  onTestFinished(() => nowMs.mockRestore());
+  return { it, nowMs };
+}
+
+/** Restarts the broker as if it was killed right after the Prepare record of the last transaction on `t`. */
+function killBeforeMarker(it: CorruptibleBroker): Promise<void> {
+  return it.restart('kill', () => {
+    for (const directory of ['t-0', '__transaction_state-0']) {
+      const path = it.files(directory).at(-1) ?? '';
+      truncateSync(path, batchPositions(readFileSync(path)).at(-1));
+    }
+  });
+}
 
 describe.each([1, 2])('transaction.version %i', (version) => {
   /** Starts a producer, and writes one transaction for each value. The value names its outcome. */
@@ -46,13 +67,9 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   });
 
   test('after the clock was set back, an open transaction does not get the outcome of an earlier one', async () => {
-    const it = await CorruptibleBroker.start(['t']);
-    // A broker in the background has a copy of the system clock.
-    await it.stop('stop').then(() => it.start({ keepAlive: true }));
-    const ahead = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => Date.now() + 60_000);
-    onTestFinished(() => ahead.mockRestore());
+    const { it, nowMs } = await startAhead();
     const { write, end } = await transact(it, 'commit1');
-    ahead.mockImplementation(Date.now);
+    nowMs.mockImplementation(Date.now);
     await write('t', 'abort');
     await end(false);
     await write('t', 'open');
@@ -60,6 +77,57 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     await end(false);
     expect(await it.read('t')).toEqual({ values: ['commit1'], errors: new Map() });
     expect(await it.findings()).toEqual([]);
+  });
+
+  describe('a commit that a kill interrupts is completed, although the clock was set back', () => {
+    async function expectCompleted(it: CorruptibleBroker): Promise<void> {
+      await killBeforeMarker(it);
+      await transact(it, 'commit3');
+      expect(await it.read('t')).toEqual({ values: ['commit1', 'commit2', 'commit3'], errors: new Map() });
+      expect(await it.findings()).toEqual([]);
+    }
+
+    test('before the producer restarted', async () => {
+      const { it, nowMs } = await startAhead();
+      await transact(it, 'commit1');
+      nowMs.mockImplementation(Date.now);
+      await transact(it, 'commit2');
+      await expectCompleted(it);
+    });
+
+    test('before a transaction on another topic', async () => {
+      const { it, nowMs } = await startAhead();
+      const { write, end } = await transact(it, 'commit1');
+      nowMs.mockImplementation(Date.now);
+      await write('u', 'other');
+      await end(true);
+      await write('t', 'commit2');
+      await end(true);
+      await expectCompleted(it);
+    });
+
+    test('to a time between the previous commit and its marker', async () => {
+      const { it, nowMs } = await startAhead();
+      let timeMs = Date.now();
+      nowMs.mockImplementation(() => (timeMs += 2));
+      const { write, end } = await transact(it, 'commit1');
+      const log = readFileSync(it.files('t-0')[0] ?? '');
+      nowMs.mockReturnValue(maxTimestamp(log, batchPositions(log).at(-1) ?? 0) - 1);
+      await write('t', 'commit2');
+      await end(true);
+      await expectCompleted(it);
+    });
+
+    if (version < 2) return;
+    test('and compaction has removed the earlier transactions', async () => {
+      const { it, nowMs } = await startAhead();
+      const { write, end } = await transact(it, 'commit1');
+      nowMs.mockImplementation(Date.now);
+      await write('t', 'commit2');
+      await it.broker.compact('__transaction_state');
+      await end(true);
+      await expectCompleted(it);
+    });
   });
 
   test.each(version < 2 ? ['restore', 'recreate'] : ['compact'])('%s and a kill are no damage', async (step) => {
