@@ -79,6 +79,14 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.findings()).toEqual([]);
   });
 
+  test('a marker is written again when all records of its transaction have the same timestamp', async () => {
+    const { it, nowMs } = await startAhead();
+    nowMs.mockReturnValue(Date.now() + 60_000);
+    await transact(it, 'commit1');
+    await it.restart('kill', () => it.corrupt('cut', 't-0', 1));
+    expect(await it.read('t')).toEqual({ values: ['commit1'], errors: new Map() });
+  });
+
   describe('a commit that a kill interrupts is completed, although the clock was set back', () => {
     async function expectCompleted(it: CorruptibleBroker): Promise<void> {
       await killBeforeMarker(it);
@@ -114,6 +122,30 @@ describe.each([1, 2])('transaction.version %i', (version) => {
       const log = readFileSync(it.files('t-0')[0] ?? '');
       nowMs.mockReturnValue(maxTimestamp(log, batchPositions(log).at(-1) ?? 0) - 1);
       await write('t', 'commit2');
+      await end(true);
+      await expectCompleted(it);
+    });
+
+    test('and has caught up at the commit', async () => {
+      const { it, nowMs } = await startAhead();
+      const timeMs = Date.now() + 60_000;
+      nowMs.mockReturnValue(timeMs);
+      const { write, end } = await transact(it, 'commit1');
+      nowMs.mockReturnValue(timeMs - 1);
+      await write('t', 'commit2');
+      nowMs.mockReturnValue(timeMs);
+      await end(true);
+      await expectCompleted(it);
+    });
+
+    test('again after compaction has removed the earlier transactions', async () => {
+      const { it, nowMs } = await startAhead();
+      const { write, end } = await transact(it, 'commit1');
+      const timeMs = Date.now();
+      nowMs.mockReturnValue(timeMs + 1);
+      await write('t', 'commit2');
+      await it.broker.compact('__transaction_state');
+      nowMs.mockReturnValue(timeMs);
       await end(true);
       await expectCompleted(it);
     });
