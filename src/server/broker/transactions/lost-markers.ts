@@ -70,9 +70,9 @@ export class LostMarkers {
     // If the log is corrupt after its start, the open range may consist of several transactions.
     const isUncorrupted = !log.corruptions.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
-    const hasReliableTimestamps = this.#hasSharedClock && !candidates.some(({ wasClockSetBack }) => wasClockSetBack);
+    const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(history, log, open);
     const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
-    const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
+    const markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
     if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));
     const [first] = candidates;
     if (isUncorrupted && first?.isComplete === true && isPrepared(first.record)) {
@@ -167,8 +167,26 @@ export class LostMarkers {
 function isCandidate({ producerEpoch, record }: PastTransaction, log: PartitionLog, open: OngoingTransaction): boolean {
   // A Prepare record may have the next epoch.
   const epochs = producerEpoch === undefined ? [record.producerEpoch, record.producerEpoch - 1] : [producerEpoch];
-  if (!epochs.includes(open.producerEpoch)) return false;
-  return record.topics.some(({ name, partitions }) => name === log.topic && partitions.includes(log.partition));
+  return epochs.includes(open.producerEpoch) && hasPartition(record, log);
+}
+
+function hasPartition({ topics }: Transaction, log: PartitionLog): boolean {
+  return topics.some(({ name, partitions }) => name === log.topic && partitions.includes(log.partition));
+}
+
+/** Checks the transactions whose records or marker in this log have the epoch of the open one. */
+function wasClockSetBack({ transactions }: TransactionHistory, log: PartitionLog, open: OngoingTransaction): boolean {
+  const times = transactions
+    .filter(
+      ({ producerEpoch, record }) =>
+        [producerEpoch, record.producerEpoch].includes(open.producerEpoch) && hasPartition(record, log),
+    )
+    .flatMap(({ record, completeTimeMs }) => [
+      record.startTimeMs,
+      record.updateTimeMs,
+      completeTimeMs ?? record.updateTimeMs,
+    ]);
+  return times.some((timeMs, i) => timeMs < (times[i - 1] ?? 0));
 }
 
 /** @param markerMs the time of the producer's last marker before the open transaction */

@@ -4,6 +4,7 @@ import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { forEachRecord } from '../../../common/records/record-cursor.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
+import type { OngoingTransaction } from '../../log/partition-log-types.ts';
 import { decodeTransaction, isPrepared, type Transaction } from '../../transaction-coordinator/transaction.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -18,14 +19,13 @@ export interface PastTransaction {
   record: Transaction;
   /** True when all its markers were written. */
   isComplete: boolean;
-  /** True when one of its records has an earlier timestamp than a record before it. */
-  wasClockSetBack: boolean;
+  /** The time of its Complete record, or of the next record that is left. */
+  completeTimeMs?: number;
 }
 
 export interface TransactionHistory {
   readonly transactions: PastTransaction[];
   latest: Transaction;
-  maxTimeMs: number;
   /** The first record after the last gap in the log. Compaction or corruption may have removed earlier ones. */
   contiguousFrom: Transaction | undefined;
 }
@@ -48,12 +48,7 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
       const key = cursor.key();
       const record = key && attempt(() => decodeTransaction({ key, value: cursor.value() }).transaction);
       if (!record || !producerIds.has(record.producerId)) return;
-      const start = (): TransactionHistory => ({
-        transactions: [],
-        latest: record,
-        maxTimeMs: record.updateTimeMs,
-        contiguousFrom: undefined,
-      });
+      const start = (): TransactionHistory => ({ transactions: [], latest: record, contiguousFrom: undefined });
       add(getOrInsert(histories, record.producerId, start), record);
     });
   }
@@ -63,33 +58,33 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
 function add(history: TransactionHistory, record: Transaction): void {
   history.latest = record;
   history.contiguousFrom ??= record;
-  const wasClockSetBack = record.updateTimeMs < history.maxTimeMs;
-  if (!wasClockSetBack) history.maxTimeMs = record.updateTimeMs;
   const last = history.transactions.at(-1);
   const isOngoing = record.state === 'Ongoing';
   const isUnfinished = isOngoing || isPrepared(record);
   if (last?.isComplete === false) {
-    last.wasClockSetBack ||= wasClockSetBack;
     if (isUnfinished && last.record.state === 'Ongoing' && last.record.startTimeMs === record.startTimeMs) {
       last.record = record;
       return;
     }
     last.isComplete = true;
+    last.completeTimeMs = record.updateTimeMs;
   }
   if (isUnfinished)
     history.transactions.push({
       producerEpoch: isOngoing ? record.producerEpoch : undefined,
       record,
       isComplete: false,
-      wasClockSetBack,
     });
 }
 
 /**
- * The timestamp of a producer's last marker before its transaction at `firstOffset`. -Infinity when that is its first one in the log;
- * undefined when the marker may be gone.
+ * The timestamp of a producer's last marker before its open transaction. -Infinity when the log has none of that epoch; undefined
+ * when the marker may be gone.
  */
-export function previousMarkerMs(log: PartitionLog, producerId: number, firstOffset: number): number | undefined {
+export function previousMarkerMs(
+  log: PartitionLog,
+  { producerId, producerEpoch, firstOffset }: OngoingTransaction,
+): number | undefined {
   let searchedBytes = 0;
   for (let span = 16; searchedBytes < MAX_SEARCHED_BYTES; span *= 4) {
     const fromOffset = Math.max(log.logStartOffset, firstOffset - span);
@@ -101,7 +96,8 @@ export function previousMarkerMs(log: PartitionLog, producerId: number, firstOff
       nextOffset = batch.lastOffset(bytes, 0) + 1;
       searchedBytes += bytes.length;
       if (batch.producerId(bytes, 0) !== producerId) continue;
-      if (batch.isControl(bytes, 0)) markerMs = batch.maxTimestamp(bytes, 0);
+      if (batch.producerEpoch(bytes, 0) < producerEpoch) markerMs = Number.NEGATIVE_INFINITY;
+      else if (batch.isControl(bytes, 0)) markerMs = batch.maxTimestamp(bytes, 0);
       // The producer has written to a deleted topic of the same name.
       else if (markerMs === Number.NEGATIVE_INFINITY && batch.baseSequence(bytes, 0) > 0) return undefined;
     }

@@ -87,6 +87,25 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.read('t')).toEqual({ values: ['commit1'], errors: new Map() });
   });
 
+  test.each([[[]], [['commit1']]])(
+    'a marker is written again when the clock was set back before its epoch reached the partition, after %j',
+    async (earlier) => {
+      const { it, nowMs } = await startAhead();
+      await transact(it, ...earlier);
+      const { write, end } = await transact(it);
+      await write('u', 'other');
+      await end(true);
+      let timeMs = Date.now() + 30_000;
+      nowMs.mockImplementation(() => ++timeMs);
+      await write('t', 'abort');
+      await end(false);
+      await write('t', 'open');
+      await it.restart('kill', () => it.corrupt('cut', 't-0', -2));
+      await end(true);
+      expect(await it.read('t')).toEqual({ values: earlier, errors: new Map() });
+    },
+  );
+
   describe('a commit that a kill interrupts is completed, although the clock was set back', () => {
     async function expectCompleted(it: CorruptibleBroker): Promise<void> {
       await killBeforeMarker(it);
@@ -100,6 +119,18 @@ describe.each([1, 2])('transaction.version %i', (version) => {
       await transact(it, 'commit1');
       nowMs.mockImplementation(Date.now);
       await transact(it, 'commit2');
+      await expectCompleted(it);
+    });
+
+    test('after an abort whose marker has the epoch of the commit', async () => {
+      const { it, nowMs } = await startAhead();
+      await transact(it, 'commit1');
+      const { raw, write, end } = await it.producer('x', version);
+      await write('t', 'abort');
+      await raw.end(false, 5);
+      nowMs.mockImplementation(Date.now);
+      await write('t', 'commit2');
+      await end(true);
       await expectCompleted(it);
     });
 
