@@ -114,7 +114,9 @@ export class Acquisition {
       const { firstOffset, lastOffset, deliveryCount } = range;
       if (limit > 2 && deliveryCount === limit - 1) maxCount = 1;
       else if (range === throttled) {
-        maxCount = Math.min(maxCount, Math.max(1, batch.size >> (deliveryCount - throttledFrom + 1)));
+        const throttledCount = Math.max(1, batch.size >> (deliveryCount - throttledFrom + 1));
+        // As in Kafka, a limit that the records before the throttled one have already reached does not apply.
+        if (total < throttledCount) maxCount = Math.min(maxCount, throttledCount);
       }
       const count = Math.min(maxCount - total, Math.min(lastOffset, this.#lastOffset) - firstOffset + 1);
       if (count <= 0) return;
