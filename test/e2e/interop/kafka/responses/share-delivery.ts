@@ -24,8 +24,9 @@ const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
 const BRIEFLY = { maxWaitMs: 20 };
 const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };
 const SEED_COUNT = 2;
-/** It redelivers a batch whose first throttled record comes after more records than the throttle allows. */
-const LATE_THROTTLE_SEED = 454375111;
+/** They redeliver a batch whose first throttled record comes after more records than the throttle allows. */
+const REGRESSION_SEEDS = [454375111];
+const SEEDS = [...seedsOf(1, SEED_COUNT), ...REGRESSION_SEEDS];
 
 type Script = (queue: ShareQueue, note: ResponseRecorder) => Promise<void>;
 
@@ -249,7 +250,5 @@ export function shareDeliveryAnswers(pair: BrokerPair): void {
   test.each(['latest', 'by_duration:PT1H'])('a start at %s that moves', (reset) => compare(start(reset)));
   test.each(['read_committed', 'read_uncommitted'])('%s', (level) => compare(transactions(level)));
   test.each(['true', 'false'])('dead letters, copied: %s', (copies) => compare(deadLetters(copies)));
-  test.each([...seedsOf(1, SEED_COUNT), LATE_THROTTLE_SEED])('random work, seed %i', (seed) =>
-    compare(randomWork(seed)),
-  );
+  test.each(SEEDS)('random work, seed %i', (seed) => compare(randomWork(seed)));
 }
