@@ -66,8 +66,8 @@ function shareProtocol(): HeartbeatProtocol {
  *       consumer.acknowledge('ACCEPT');
  *     });
  *
- * Acknowledgements are sent by the next {@link poll}, {@link commit} or {@link close}. A record without one stays locked until its
- * lock runs out or the consumer closes.
+ * Acknowledgements are sent by the next {@link poll}, {@link commit} or {@link close}. After a release, polls first deliver the rest
+ * of the fetched records. A record without an acknowledgement stays locked until its lock runs out or the consumer closes.
  *
  * It does not prefetch, because the locks of fetched records are already running out.
  */

@@ -67,6 +67,7 @@ function byTopicId<T>(partitions: Iterable<AssignedSharePartition>, entryOf: (pa
 }
 
 const isRenewal = ({ type }: AcknowledgedRange): boolean => type === 'RENEW';
+const isRelease = ({ type }: AcknowledgedRange): boolean => type === 'RELEASE';
 
 /**
  * The share session with one broker. It has one request at a time. Locks belong to the session: when it is lost, its records
@@ -95,7 +96,7 @@ export class ShareSessionHandler {
    * @param partitions the assigned partitions that this broker leads
    */
   maybeSendRequest(partitions: readonly AssignedSharePartition[]): void {
-    if (this.#inFlightRequest !== undefined || this.#isBackingOff) return;
+    if (this.#inFlightRequest !== undefined || this.#isBackingOff || this.#defersReleases) return;
     const assigned = new Map(partitions.map((partition) => [keyOf(partition), partition]));
     // A fetch cannot renew locks, and it would read from each partition that it acknowledges.
     const mayFetch = this.acquired.every(
@@ -127,6 +128,17 @@ export class ShareSessionHandler {
 
   get #hasUnsent(): boolean {
     return this.acquired.some(({ acknowledgements }) => acknowledgements.length > 0);
+  }
+
+  /**
+   * Releases wait until all fetched records are delivered, as in Java's consumer. Apache Kafka serves a fetch while it is still
+   * writing that request's acknowledgements, so records that were released earlier would overtake the last ones.
+   */
+  get #defersReleases(): boolean {
+    return (
+      this.acquired.some(({ isDone }) => !isDone) &&
+      this.acquired.some(({ acknowledgements }) => acknowledgements.some(isRelease))
+    );
   }
 
   #start(exchange: (connection: Connection) => Promise<void>): void {

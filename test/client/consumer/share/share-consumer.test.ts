@@ -7,6 +7,7 @@ import { ZERO_UUID } from '../../../../src/common/base/uuid.ts';
 import { batchOf, withByte } from '../../../support/batches.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { ToolFixture } from '../../../support/tool-fixture.ts';
+import { untilTrue } from '../../../support/wait.ts';
 
 describe('acquired records', () => {
   function acceptAll(batches: Buffer[], ...locked: [number, number][]): string[] {
@@ -97,4 +98,50 @@ describe('with a broker', () => {
     await bench.produce('jobs', 0, 1);
     expect(await poll()).toContain('v0:1');
   });
+});
+
+describe('when each poll takes one record of a fetch', () => {
+  /** Joins a topic with three records. `sent` has the offset ranges that the broker has acknowledged. */
+  async function join() {
+    const bench = await ToolFixture.start([{ name: 'jobs', partitions: 1 }]);
+    onTestFinished(() => bench.close());
+    await bench.produce('jobs', 0, 3);
+    await bench.run(shareGroups, '--reset-offsets --group g --topic jobs --to-earliest --execute'.split(' '));
+    const settings = { 'bootstrap.servers': bench.broker.bootstrapServers, 'group.id': 'g' };
+    const sent: string[] = [];
+    const consumer = await ShareConsumer.create(new Map(Object.entries(settings)), ['jobs'], {
+      onAcknowledged: ({ acknowledgements }) =>
+        sent.push(
+          ...acknowledgements.map(({ type, firstOffset, lastOffset }) => `${type} ${firstOffset}-${lastOffset}`),
+        ),
+    });
+    onTestFinished(() => consumer.close(0));
+    const pollEach = async (...types: AcknowledgeType[]) => {
+      for (const type of types) expect(await consumer.poll(30_000, () => consumer.acknowledge(type), 1)).toBe(1);
+    };
+    return { consumer, pollEach, sent };
+  }
+
+  test('releases are sent together after the last record', async () => {
+    const { pollEach, sent } = await join();
+    await pollEach('RELEASE', 'RELEASE', 'RELEASE', 'ACCEPT');
+    expect(sent).toEqual(['RELEASE 0-2']);
+  });
+
+  test('a commit sends a release before the last record', async () => {
+    const { consumer, pollEach, sent } = await join();
+    await pollEach('RELEASE', 'RELEASE');
+    await consumer.commit();
+    expect(sent).toEqual(['RELEASE 0-1']);
+  });
+
+  test.each(['ACCEPT', 'REJECT', 'RENEW'] as const)(
+    '%s is sent by the next poll, before the lock expires',
+    async (type) => {
+      const { pollEach, sent } = await join();
+      await pollEach(type, type);
+      await untilTrue(() => sent.length > 0);
+      expect(sent).toEqual([`${type} 0-0`]);
+    },
+  );
 });
