@@ -128,6 +128,24 @@ describe('when each poll takes one record of a fetch', () => {
     expect(sent).toEqual(['RELEASE 0-2']);
   });
 
+  test('an accepted record does not send an earlier release', async () => {
+    const { consumer, pollEach, sent } = await join();
+    await pollEach('RELEASE', 'ACCEPT', 'RELEASE');
+    consumer.discardAcknowledgements();
+    await consumer.commit();
+    expect(sent).not.toContain('RELEASE 0-0');
+  });
+
+  test('releases also wait for a renewed record', async () => {
+    const { consumer, pollEach, sent } = await join();
+    await pollEach('RENEW');
+    await consumer.commit();
+    await pollEach('RELEASE', 'RELEASE', 'RELEASE');
+    consumer.discardAcknowledgements();
+    await consumer.commit();
+    expect(sent).toEqual(['RENEW 0-0']);
+  });
+
   test('a commit sends a release before the last record', async () => {
     const { consumer, pollEach, sent } = await join();
     await pollEach('RELEASE', 'RELEASE');

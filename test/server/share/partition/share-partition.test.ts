@@ -46,6 +46,21 @@ describe('acquiring', () => {
     expect(bench.share.window.startOffset).toBe(4);
   });
 
+  test.each([
+    [3, '0-2#2 3-3#4'],
+    [4, '0-3#2 4-7#4'],
+  ])('a delivery is halved only if its first half has a throttled record: offset %i', (firstThrottled, expected) => {
+    const bench = new ShareBench(logOf(8));
+    bench.fetch('a');
+    for (let i = 0; i < 2; i++) {
+      bench.acknowledge('a', firstThrottled, 7, release);
+      bench.endWrites();
+      bench.fetch('a');
+    }
+    bench.passTime(LOCK_MS);
+    expect(bench.fetch('a')).toBe(expected);
+  });
+
   test('holes in the stored state are new records', () => {
     const bench = new ShareBench(logOf(10), {}, [stored(2, 3, 2, 1), stored(6, 7, 0, 2)]);
     expect(bench.fetch('a')).toBe('0-1#1 4-5#1 6-7#3 8-9#1');
