@@ -1,3 +1,4 @@
+import { attempt } from '../base/errors.ts';
 import { loadDependency } from '../base/system/dependencies.ts';
 import { loadNative } from '../base/system/native-packages.ts';
 
@@ -5,6 +6,7 @@ type Checksum = (bytes: Buffer) => number;
 
 /** The Castagnoli polynomial, with its bits reversed. */
 const POLYNOMIAL = 0x82f63b78;
+const BYTES_BETWEEN_LOAD_ATTEMPTS = 1024 * 1024;
 
 let loaded: Checksum | undefined;
 /** Loading a library takes milliseconds, which a tool that produces one short record need not spend. */
@@ -26,12 +28,13 @@ function load(): Checksum {
   return (bytes) => portable.buf(bytes) >>> 0;
 }
 
-/** Computes CRC-32C as an unsigned number. */
+/** Computes CRC-32C as an unsigned number. A missing package is no error, because recovery would mistake that for corruption. */
 export function crc32c(bytes: Buffer): number {
   if (loaded === undefined) {
     bytesUntilLoad -= bytes.length;
     if (bytesUntilLoad >= 0) return bitByBit(bytes);
-    loaded = load();
+    bytesUntilLoad = BYTES_BETWEEN_LOAD_ATTEMPTS;
+    loaded = attempt(load);
   }
-  return loaded(bytes);
+  return (loaded ?? bitByBit)(bytes);
 }
