@@ -1,4 +1,5 @@
 /** The scenarios in which an application is healthy, but odd. */
+import { LONG_TIMEOUT } from '../../support/wait.ts';
 import type { Settings } from './applications.ts';
 import type { Stage } from './environment.ts';
 import { BYSTANDER, CLIENT, GROUP, on, type Scenario, TOPIC } from './scenario.ts';
@@ -252,7 +253,9 @@ export const HEALTHY: readonly Scenario[] = [
       await keepsUp(5, {})(stage);
       for (let i = 0; i < 3; i++) {
         await stage.pass(7000);
-        await stage.kafka.fault({ clientId: CLIENT, disconnect: true, times: 2 });
+        const fault = await stage.kafka.fault({ clientId: CLIENT, disconnect: true, times: 2 });
+        // The doctor rightly warns of a fault that is still active.
+        await fault.waitForHits(2, LONG_TIMEOUT);
       }
     },
   },
