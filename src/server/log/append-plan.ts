@@ -158,11 +158,6 @@ export class PendingProducerUpdates {
     }
   }
 
-  /** Cancels the new states, because the append failed and nothing of it is in the log. */
-  onWriteFailed(): void {
-    for (const append of this.#appends?.values() ?? []) this.#producers.onWriteFailed(append);
-  }
-
   /** Applies the new states. `onCompleted` gets each transaction that ended, and the last stable offset after it. */
   apply(onCompleted: (completed: CompletedTransaction, lastStableOffset: number) => void): void {
     for (const append of this.#appends?.values() ?? []) this.#producers.apply(append);

@@ -8,12 +8,7 @@ import type { ProducerOrigin } from './producers/producer-append.ts';
 
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 
-/**
- * Appends records to a log: validates, writes, then updates the in-memory state.
- *
- * An unknown producer may start at any sequence number. So when its first batch fails on a full disk, its other
- * in-flight batches are rejected until the first one is retried.
- */
+/** Appends records to a log: validates, writes, then updates the in-memory state. */
 export class LogAppender {
   readonly #core: LogCore;
 
@@ -105,12 +100,7 @@ export class LogAppender {
     const [first] = plan.chunks;
     const baseOffset = first === undefined ? this.#core.logEndOffset : batch.baseOffset(first, 0);
     if (first !== undefined) {
-      try {
-        this.#core.withStorageErrors('appending records', () => this.#append(plan, baseOffset));
-      } catch (error) {
-        producerUpdates.onWriteFailed();
-        throw error;
-      }
+      this.#core.withStorageErrors('appending records', () => this.#append(plan, baseOffset));
       this.#applyProducers(plan, producerUpdates);
       this.#core.flushIfDue();
     }

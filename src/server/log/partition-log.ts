@@ -453,6 +453,10 @@ export class PartitionLog {
     return this.#core.producers.startVerification(producerId, sequence, producerEpoch, supportsEpochBump, nowMs);
   }
 
+  hasProducer(producerId: number): boolean {
+    return this.#core.producers.get(producerId) !== undefined;
+  }
+
   hasOngoingTransaction(producerId: number, producerEpoch: number): boolean {
     const entry = this.#core.producers.get(producerId);
     return entry?.transactionFirstOffset !== undefined && entry.producerEpoch === producerEpoch;

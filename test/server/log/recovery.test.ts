@@ -531,22 +531,6 @@ describe('a full disk', () => {
     expect(contentsOf(open())).toEqual(['0:a', '1:b']);
   });
 
-  // Found by the simulation of whole clusters: the batches of a producer with several requests in flight were out of order.
-  test('when the first batch of a new producer fails, its second batch is rejected until the first is written', () => {
-    const { fileSystem, room } = smallDisk();
-    const log = setUp({ fileSystem }).open();
-    const producer = { producerId: 1, producerEpoch: 0 };
-    const append = (value: string, baseSequence: number) =>
-      log.appendAsLeader(keyedBatchOf([value], { ...producer, baseSequence }), 0);
-    room.bytes = 30;
-    expect(() => append('a', 0)).toThrowError(expect.objectContaining({ errorName: 'KAFKA_STORAGE_ERROR' }));
-    room.bytes = Number.POSITIVE_INFINITY;
-    expect(() => append('b', 1)).toThrowError(expect.objectContaining({ errorName: 'OUT_OF_ORDER_SEQUENCE_NUMBER' }));
-    append('a', 0);
-    append('b', 1);
-    expect(contentsOf(log)).toEqual(['0:a', '1:b']);
-  });
-
   test('an append is rejected before its records are written when the index cannot grow', () => {
     const { fileSystem, room } = smallDisk();
     const log = setUp({ fileSystem }).open({ indexIntervalBytes: 1 });

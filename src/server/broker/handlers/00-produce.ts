@@ -307,9 +307,11 @@ class ProduceCall {
     const { acks } = this.#request;
     let result: AppendResult;
     try {
-      result = isMessageSet(batch)
-        ? appendMessageSet(partition, batch, acks)
-        : partition.append([batch], acks, options);
+      if (isMessageSet(batch)) result = appendMessageSet(partition, batch, acks);
+      else {
+        this.#context.connection.rejectedSequences?.checkOrder(partition, batch);
+        result = partition.append([batch], acks, options);
+      }
     } catch (error) {
       Object.assign(response, this.#errorResponse(partition.topic, partition.partition, error));
       if (ERRORS_WITHOUT_LOG_START.has(response.errorCode ?? 0)) return;

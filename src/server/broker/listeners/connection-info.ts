@@ -2,6 +2,7 @@ import type { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
 import type { FetchHistories } from './fetch-history.ts';
+import type { RejectedSequences } from './rejected-sequences.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
 export type ListenerType = 'broker' | 'controller';
@@ -48,6 +49,8 @@ export interface ConnectionInfo {
   fetchedPartitions: Iterable<FetchedPartition>;
   /** The offsets from which an application fetches; undefined before its first fetch. */
   fetchHistories?: FetchHistories | undefined;
+  /** Undefined before the first retriable Produce error. */
+  rejectedSequences?: RejectedSequences | undefined;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
   /** The group that the client last used: as a member, or by committing its offsets in a transaction. */

@@ -30,12 +30,6 @@ export interface VerificationState {
   readonly supportsEpochBump: boolean;
 }
 
-/** The first batch of a producer that could not be written. Batches that were sent after it must not be written before it. */
-export interface UnwrittenBatch {
-  readonly producerEpoch: number;
-  readonly firstSequence: number;
-}
-
 export interface ProducerAppendContext {
   readonly topicPartition: string;
   readonly origin: ProducerOrigin;
@@ -57,7 +51,6 @@ export class ProducerAppend {
   readonly #context: ProducerAppendContext;
   readonly #current: ProducerStateEntry;
   readonly #verification: VerificationState | undefined;
-  readonly #unwritten: UnwrittenBatch | undefined;
   readonly updated: ProducerStateEntry;
   /** The first offsets of the transactions that start in this append. */
   readonly startedTransactions: number[] = [];
@@ -66,12 +59,10 @@ export class ProducerAppend {
     context: ProducerAppendContext,
     current: ProducerStateEntry,
     verification: VerificationState | undefined,
-    unwritten: UnwrittenBatch | undefined,
   ) {
     this.#context = context;
     this.#current = current;
     this.#verification = verification;
-    this.#unwritten = unwritten;
     this.updated = current.forUpdate();
   }
 
@@ -170,12 +161,6 @@ export class ProducerAppend {
     if (verification !== undefined && firstSequence > verification.lowestSequence) {
       throw this.#outOfOrder(
         `Out of order sequence number for ${where}: ${firstSequence} (incoming seq. number), ${verification.lowestSequence} (earliest seen sequence)`,
-      );
-    }
-    const unwritten = this.#unwritten;
-    if (unwritten?.producerEpoch === epoch && updated.isEmpty && firstSequence > unwritten.firstSequence) {
-      throw this.#outOfOrder(
-        `Out of order sequence number for ${where}: ${firstSequence} (incoming seq. number), ${unwritten.firstSequence} could not be written`,
       );
     }
     if (epoch !== updated.producerEpoch) {

@@ -6,7 +6,6 @@ import {
   type CompletedTransaction,
   ProducerAppend,
   type ProducerAppendContext,
-  type UnwrittenBatch,
   type VerificationState,
 } from './producer-append.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
@@ -18,8 +17,6 @@ interface OpenTransaction {
   /** The offset of its marker, once that is written. */
   lastOffset: number | undefined;
 }
-
-const MAX_UNWRITTEN = 1000;
 
 /** The last record of a producer in a log. */
 export interface LastRecord {
@@ -43,7 +40,6 @@ export class ProducerStateManager {
   // A snapshot has no ended transactions, so #unreplicated lacks those whose markers are before this offset.
   #markersKnownFrom = 0;
   #verifications: Map<number, VerificationState> | undefined;
-  #unwritten: Map<number, UnwrittenBatch> | undefined;
   /** The offsets of the snapshot files in ascending order. */
   #snapshots: number[];
   /** The state covers the records before this offset. */
@@ -92,27 +88,12 @@ export class ProducerStateManager {
 
   prepare(producerId: number, context: ProducerAppendContext): ProducerAppend {
     const current = this.#producers.get(producerId) ?? new ProducerStateEntry(producerId);
-    return new ProducerAppend(context, current, this.#verifications?.get(producerId), this.#unwritten?.get(producerId));
-  }
-
-  /**
-   * Records a batch that could not be written because of a disk error. An unknown producer may start with any sequence,
-   * so its next batch would otherwise be written before this one. (Kafka's broker stops instead.)
-   */
-  onWriteFailed({ updated }: ProducerAppend): void {
-    const { producerId, producerEpoch, batches } = updated;
-    const [first] = batches;
-    this.#unwritten ??= new Map();
-    if (first === undefined || this.#producers.has(producerId) || this.#unwritten.has(producerId)) return;
-    const [oldest] = this.#unwritten.keys();
-    if (oldest !== undefined && this.#unwritten.size >= MAX_UNWRITTEN) this.#unwritten.delete(oldest);
-    this.#unwritten.set(producerId, { producerEpoch, firstSequence: first.firstSequence });
+    return new ProducerAppend(context, current, this.#verifications?.get(producerId));
   }
 
   apply(append: ProducerAppend): void {
     const { updated } = append;
     const current = this.#producers.get(updated.producerId);
-    this.#unwritten?.delete(updated.producerId);
     if (current === undefined) this.#producers.set(updated.producerId, updated);
     else current.apply(updated);
     for (const firstOffset of append.startedTransactions) {
