@@ -1,6 +1,6 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
 
-const MAX_NAME_LENGTH = 249;
+export const MAX_NAME_LENGTH = 249;
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
 
 /** Throws KafkaError INVALID_TOPIC_EXCEPTION with Kafka's message when the topic name is not valid. */

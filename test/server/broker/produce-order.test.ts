@@ -6,7 +6,7 @@ import { ErrorCode, errorNameOf } from '../../../src/common/protocol/error-codes
 import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
 import { metadataRequest, metadataResponse } from '../../../src/common/protocol/messages/03-metadata.ts';
 import { RejectedSequences } from '../../../src/server/broker/listeners/rejected-sequences.ts';
-import { batchOf } from '../../support/batches.ts';
+import { batchOf, withByte } from '../../support/batches.ts';
 import { failingDisk } from '../../support/failing-disk.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
@@ -70,8 +70,17 @@ describe("the batches that follow a producer's rejected first batch are retried 
     await expectOrderedRetry(connection);
   });
 
-  test.each(['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS'])('after %s', async (error) => {
-    await expectOrderedRetry((await afterRejection(error)).connection);
+  test.each(['NOT_LEADER_OR_FOLLOWER', 'NOT_ENOUGH_REPLICAS', 'MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])(
+    'after %s',
+    async (error) => {
+      await expectOrderedRetry((await afterRejection(error)).connection);
+    },
+  );
+
+  test('after a corrupt batch', async () => {
+    const { connection } = await withTopic();
+    expect(await send(connection, withByte(batch('ab', 0), 67, 0xee))).toBe('CORRUPT_MESSAGE');
+    await expectOrderedRetry(connection);
   });
 
   test('when requests have the topic id', async () => {
@@ -100,8 +109,15 @@ describe('a new producer may still start at any sequence', () => {
   });
 
   test('after an error that is not retriable', async () => {
-    const { connection } = await afterRejection('MESSAGE_TOO_LARGE');
+    const { connection } = await afterRejection('INVALID_RECORD');
     expect(await send(connection, batch('cd', 2))).toBe('NONE');
+  });
+
+  test('after a single record that is too large, which cannot be split', async () => {
+    const { broker, connection } = await withTopic();
+    await broker.fault({ api: 'Produce', error: 'MESSAGE_TOO_LARGE', times: 1 });
+    expect(await send(connection, batch('a', 0))).toBe('MESSAGE_TOO_LARGE');
+    expect(await send(connection, batch('b', 1))).toBe('NONE');
   });
 
   test.each([
@@ -130,6 +146,7 @@ test('a known producer gets OUT_OF_ORDER_SEQUENCE_NUMBER after a rejected batch,
 });
 
 describe('RejectedSequences', () => {
+  const NOT_LEADER = ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const partition = (index: number) => ({
     topic: 't',
     topicId: 'id',
@@ -139,28 +156,38 @@ describe('RejectedSequences', () => {
 
   test('matches a batch that was rejected before the name of its topic was known', () => {
     const sequences = new RejectedSequences();
-    sequences.add('id', 0, batch('a', 0));
+    sequences.add('id', 0, batch('a', 0), NOT_LEADER);
     expect(() => sequences.checkOrder(partition(0), batch('b', 1))).toThrowError(/sequence 1/);
   });
 
   test('follows a sequence that wraps around', () => {
     const sequences = new RejectedSequences();
-    sequences.add('t', 0, batch('a', 0x7fffffff));
+    sequences.add('t', 0, batch('a', 0x7fffffff), NOT_LEADER);
     expect(() => sequences.checkOrder(partition(0), batch('b', 0))).toThrowError(/sequence 0/);
   });
 
-  test('ignores a truncated batch and a batch without a producer id', () => {
+  test('takes a producer id beyond the safe integers', () => {
     const sequences = new RejectedSequences();
-    sequences.add('t', 0, batch('a', 0).subarray(0, 40));
-    sequences.add('t', 0, batchOf(['a']));
-    expect(() => sequences.checkOrder(partition(0), batch('b', 1))).not.toThrow();
-    expect(() => sequences.checkOrder(partition(0), batchOf(['b'], { baseSequence: 0 }))).not.toThrow();
+    const withHugeId = (bytes: Buffer) => withByte(bytes, 43, 0x7f);
+    sequences.add('t', 0, withHugeId(batch('a', 0)), NOT_LEADER);
+    expect(() => sequences.checkOrder(partition(0), withHugeId(batch('b', 1)))).toThrowError(/sequence 1/);
+  });
+
+  test.each([
+    ['a truncated batch', 't', batch('a', 0).subarray(0, 40), batch('b', 1)],
+    ['a batch without a producer id', 't', batchOf(['a'], { baseSequence: 0 }), batchOf(['b'], { baseSequence: 1 })],
+    ['a batch that would follow itself', 't', batch('a', 1).fill(0xff, 23, 27), batch('a', 1)],
+    ['a name that no topic can have', 't'.repeat(250), batch('a', 0), batch('b', 1)],
+  ])('ignores %s', (_, topic, rejected, next) => {
+    const sequences = new RejectedSequences();
+    sequences.add(topic, 0, rejected, NOT_LEADER);
+    expect(() => sequences.checkOrder({ ...partition(0), topic }, next)).not.toThrow();
   });
 
   test('keeps the last 10,000 batches', () => {
     const sequences = new RejectedSequences();
     const [first, second] = [batch('a', 0), batch('b', 1)];
-    for (let index = 0; index <= 10_000; index++) sequences.add('t', index, first);
+    for (let index = 0; index <= 10_000; index++) sequences.add('t', index, first, NOT_LEADER);
     expect(() => sequences.checkOrder(partition(0), second)).not.toThrow();
     expect(() => sequences.checkOrder(partition(1), second)).toThrowError(/sequence 1/);
   });

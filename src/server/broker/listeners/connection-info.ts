@@ -49,7 +49,7 @@ export interface ConnectionInfo {
   fetchedPartitions: Iterable<FetchedPartition>;
   /** The offsets from which an application fetches; undefined before its first fetch. */
   fetchHistories?: FetchHistories | undefined;
-  /** Undefined before the first retriable Produce error. */
+  /** Undefined before the first Produce error that may be retried. */
   rejectedSequences?: RejectedSequences | undefined;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;

@@ -8,13 +8,7 @@ import { pluralize } from '../../../../common/base/text/counts.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import { type ErrorResource, visitErrorCodes } from '../../../../common/protocol/error-code-visitor.ts';
-import {
-  ErrorCode,
-  type ErrorName,
-  errorCodeOf,
-  errorInfo,
-  errorNameOf,
-} from '../../../../common/protocol/error-codes.ts';
+import { ErrorCode, type ErrorName, errorCodeOf, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import {
   LOST_MEMBERSHIP_ERRORS,
   PRODUCER_FENCED_ERRORS,
@@ -35,7 +29,7 @@ import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
-import { RejectedSequences } from '../../listeners/rejected-sequences.ts';
+import { mayBeResent, RejectedSequences } from '../../listeners/rejected-sequences.ts';
 import type { ReplicaManager } from '../../partitions/replica-manager.ts';
 import type { RequestContext } from '../request-context.ts';
 import { rejectedBatches } from './rejected-batches.ts';
@@ -192,7 +186,7 @@ export class RejectionTracker {
       this.#log(this.counter.add(classified, connection, typeof epoch === 'number' ? epoch : undefined), connection);
       if (api === 'Produce' && mayBeRetried(classified)) retriable.add(`${code} ${topic}`);
     }
-    if (api === 'Produce' && found.size > 0)
+    if (retriable.size > 0 || (api === 'Produce' && [...found.values()].some(({ code }) => mayBeResent(code))))
       this.#trackWrites(context, body, (code, topic) => retriable.has(`${code} ${topic}`));
   }
 
@@ -213,10 +207,8 @@ export class RejectionTracker {
     };
     const batches = rejectedBatches(body as ProduceRequest, response, (id) => this.#topicNameOf(id), this.#replicas);
     for (const { topic, partition, batch, errorCode } of batches) {
-      if (errorInfo(errorCode).retriable) {
-        connection.rejectedSequences ??= new RejectedSequences();
-        connection.rejectedSequences.add(topic, partition, batch);
-      }
+      connection.rejectedSequences ??= new RejectedSequences();
+      connection.rejectedSequences.add(topic, partition, batch, errorCode);
       if (!isTracked(errorCode, topic)) continue;
       const isInjected = typeof response === 'number' || injectedCodes?.includes(errorCode) === true;
       this.writes.add(topic, partition, batch, { ...client, error: errorNameOf(errorCode), isInjected });
