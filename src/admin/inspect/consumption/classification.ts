@@ -245,16 +245,18 @@ function classifySeries(
 ): void {
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
-  const { matching, exclusive, possible, rivals, startMs } = matchChains(session, history.chains);
+  const { matching, exclusive, possible, rivals, contested, startMs } = matchChains(session, history.chains);
   const from =
     series.beforeOffset ??
     logStartAt(Math.min(history.firstAssignedMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
   const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
-  const ambiguous = intersect(
-    committed,
-    fetchedOffsetsOf(matching),
+  // A contested chain does not prove that the consumer went back to what its other chains have jumped over.
+  const uncontested = contested.length === 0 ? [] : matching.filter((chain) => !contested.includes(chain));
+  const jumped = union(
     ambiguousOffsets(classification, session, [...matching, ...rivals], from),
+    ...uncontested.map((chain) => skippedOffsetsOf(chain, from, uncontested)),
   );
+  const ambiguous = intersect(committed, fetchedOffsetsOf(matching), jumped);
   const fetched = union(
     intersect(passed, fetchedOffsetsOf(matching)),
     intersect(committed, fetchedOffsetsOf(exclusive)),

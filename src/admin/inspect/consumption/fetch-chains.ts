@@ -156,9 +156,21 @@ function withReconnects(chains: readonly FetchChain[], all: readonly FetchChain[
 }
 
 /**
+ * The later connections of a member that continue no earlier one, beside an unmatched connection with its client id. Another application
+ * may have connected first, for example to a new leader.
+ */
+function contestedChains(matching: readonly FetchChain[], unmatched: readonly FetchChain[]): FetchChain[] {
+  return matching
+    .slice(1)
+    .filter((chain) => unmatched.some((other) => areConcurrent(chain, other)))
+    .filter((chain) => !matching.some((other) => other !== chain && takesOver(chain, other)));
+}
+
+/**
  * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
  * one. For lack of a better match, it may also have received the records of `possible`. `rivals` may be its chains in
- * place of the matching ones, so they prove nothing, and make unknown what they have jumped over.
+ * place of the matching ones, so they prove nothing, and make unknown what they have jumped over. `contested` are
+ * the matching reconnects with such a rival.
  */
 export function matchChains(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
@@ -188,7 +200,13 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   );
   // A member that joined under an earlier coordinator is in the middle of its session, so its commits may cover fetches from any offset.
   const isRestoredCommitter = memberId !== '' && !wasSeenJoining && Number.isFinite(lastMs);
-  const rivals = isRestoredCommitter ? candidates.filter((it) => !it.first.isFromEnd && !matching.includes(it)) : [];
+  const unmatched = wasSeenJoining
+    ? sameClientId.filter((it) => it.members.length === 0 && !matching.includes(it))
+    : [];
+  const contested = contestedChains(matching, unmatched);
+  const rivals = isRestoredCommitter
+    ? candidates.filter((it) => !it.first.isFromEnd && !matching.includes(it))
+    : unmatched.filter((it) => contested.some((chain) => areConcurrent(chain, it)));
   // Some applications consume with one client, and commit with another.
   const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
   const possible = [...matching, ...rivals, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
@@ -196,7 +214,7 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   const exclusive = matching.filter((chain) =>
     contenders.every((other) => other === chain || !areConcurrent(chain, other)),
   );
-  return { matching, exclusive, possible, rivals, startMs: starts.at(-1)?.first.firstMs };
+  return { matching, exclusive, possible, rivals, contested, startMs: starts.at(-1)?.first.firstMs };
 }
 
 /** True when a chain begins at the committed offset, or where another chain of the session has stopped. */

@@ -7,15 +7,21 @@ import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
 import { CONFIG, checkHistory } from '../../../../admin/inspect/consumption/oracle.ts';
 import { seedsOf } from '../../../../support/seeds.ts';
 
+/** A twin connects to a new leader before the member does. */
+const REGRESSION_SEEDS = [874302614];
+
 let kafka: RunningCluster;
 beforeAll(async () => {
   kafka = await startCluster({ brokers: 2, config: { ...CONFIG, 'default.replication.factor': 2 } });
 });
 afterAll(() => kafka.close());
 
-test.each(seedsOf(0, 3, 'OTTLA_ACCOUNT_SEEDS'))('the oracle accepts each answer in history %i', async (seed) => {
-  await checkHistory(
-    { kafka, isCluster: true, forget: async (groupId) => void (await kafka.moveCoordinator(groupId)) },
-    seed,
-  );
-});
+test.each([...seedsOf(0, 3, 'OTTLA_ACCOUNT_SEEDS'), ...REGRESSION_SEEDS])(
+  'the oracle accepts each answer in history %i',
+  async (seed) => {
+    await checkHistory(
+      { kafka, isCluster: true, forget: async (groupId) => void (await kafka.moveCoordinator(groupId)) },
+      seed,
+    );
+  },
+);
