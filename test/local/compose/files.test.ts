@@ -235,6 +235,32 @@ LAST=${'$'}{EXPORTED}`;
   });
 });
 
+describe('items that a later file repeats or replaces', () => {
+  const kafka = (keys: string) => `services: { kafka: { image: apache/kafka, ${keys} } }\nvolumes: { one:, two: }`;
+
+  test.each([
+    ['{ type: volume, source: one, target: /d }', 'two'],
+    ['one:/d', 'one'],
+  ])('when a later file repeats the mount %s after another, the volume is %s', (mount, source) => {
+    const { services } = read([kafka(`volumes: [${mount}]`), kafka(`volumes: [two:/d, ${mount}]`)]);
+    expect(services[0]?.mounts).toMatchObject([{ source, target: '/d' }]);
+  });
+
+  test('the merged document keeps the short forms', () => {
+    const { document } = read([kafka('volumes: [one:/a], secrets: [s]'), kafka('volumes: [two:/b:z]')]);
+    expect(document).toMatchObject({ services: { kafka: { volumes: ['one:/a', 'two:/b:z'], secrets: ['s'] } } });
+  });
+
+  test('a mistake that a later file overrides is a warning, and one that stays is reported once', () => {
+    const first = kafka('ports: ["a:1"]');
+    expect(warningsOf(read([first, kafka('ports: !override [1]')]))).toEqual([
+      expect.stringMatching(/compose-0\.yml: kafka: "a" is not a port$/),
+    ]);
+    expect(read([first, kafka('ports: [1]')]).problems).toMatchObject([{ isFatal: true }]);
+    expect(read([kafka('hostname: null'), kafka('ports: [1]')]).problems).toHaveLength(1);
+  });
+});
+
 describe('extends and include', () => {
   test('a service inherits from the service it extends, in the same file or another; paths belong to that file', () => {
     const { services } = read(

@@ -1,9 +1,11 @@
 /** Validates compose files against the schema, and reports what Docker rejects. */
 import { similarName } from '../../../common/base/text/closest.ts';
+import { shortFormProblem } from './mounts.ts';
 import { excerpt, type ParseContext } from './parse-context.ts';
+import { readPorts } from './ports.ts';
 import { PROJECT, SERVICE, type ValueSchema } from './schema.ts';
 import type { KeyPath, Layer } from './yaml-file.ts';
-import { isMap, mapOf, type YamlMap } from './yaml-values.ts';
+import { isMap, itemsOf, mapOf, textOf, type YamlMap } from './yaml-values.ts';
 
 /** The keys of a service that configure a broker, or decide whether it runs. An error in one of them is fatal. */
 const CRITICAL_KEY =
@@ -36,6 +38,37 @@ export function checkLayer({ path, content, anchored }: Layer, context: ParseCon
 
 export function checkMerged(document: YamlMap, fileName: string, context: ParseContext): void {
   new SchemaValidator(fileName, context, new Set(), true).validate(document, PROJECT, []);
+}
+
+/** Docker also validates the result of each merge, so a later file cannot supply an empty or missing value. */
+export function checkPartlyMerged(document: YamlMap, path: string, context: ParseContext): void {
+  const own = context.fork();
+  checkMerged(document, path, own);
+  for (const { message, service, text = message } of own.problems) context.reportEarly(path, service, text);
+}
+
+/** Docker parses the short forms of ports and volumes in each file that it reads, whether or not the project uses them. */
+export function checkShortForms(services: YamlMap, path: string, context: ParseContext): void {
+  for (const [name, service] of Object.entries(services)) {
+    const { ports, volumes } = mapOf(service);
+    const problems = [
+      ...itemsOf(ports).map((port) => (typeof port === 'object' ? undefined : readPorts(port).problem?.text)),
+      ...itemsOf(volumes).map((volume) => (typeof volume === 'string' ? shortFormProblem(volume) : undefined)),
+    ];
+    for (const text of problems) if (text !== undefined) context.reportEarly(path, name, `${name}: ${text}`);
+  }
+}
+
+/** Docker needs the source of a bind mount when it resolves the paths of a project or of an extended file. */
+export function checkBindSources(services: YamlMap, path: string, context: ParseContext): void {
+  for (const [name, service] of Object.entries(services))
+    for (const volume of itemsOf(mapOf(service)['volumes']).filter(isMap))
+      if (volume['type'] === 'bind' && !('source' in volume))
+        context.reportEarly(
+          path,
+          name,
+          `${name}: the bind mount at ${excerpt(textOf(volume['target']))} has no source`,
+        );
 }
 
 function expectedTypesText(schema: ValueSchema): string {
@@ -142,6 +175,7 @@ class SchemaValidator {
   #report(path: KeyPath, reason: string, isFatal: boolean): void {
     const location = path.length === 0 ? 'the top level' : path.join('.').replaceAll('.[', '[');
     const service = path[0] === 'services' ? path[1] : undefined;
-    this.#context.report({ message: `${this.#fileName}: ${location} ${reason}`, service, isFatal });
+    const text = `${location} ${reason}`;
+    this.#context.report({ message: `${this.#fileName}: ${text}`, text, service, isFatal });
   }
 }

@@ -1,5 +1,5 @@
 /** Merges the content of compose files, and a service over the one that it extends, by Docker's rules. */
-import { mountOf } from './mounts.ts';
+import { longFormOf, mountOf, writtenTargetOf } from './mounts.ts';
 import type { KeyPath } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
 
@@ -27,12 +27,30 @@ function merge(base: unknown, override: unknown, path: KeyPath): unknown {
   if (pattern === 'services.*.build') return mergeInto(buildOf(base), buildOf(override), path);
   if (isMap(base) && isMap(override)) return mergeInto(base, override, path);
   const isList = SCALAR_OR_LIST_PATHS.test(pattern) || Array.isArray(base) || Array.isArray(override);
-  return isList ? appended(itemsOf(base), itemsOf(override)) : override;
+  return isList ? appendedIfNew(itemsOf(base), itemsOf(override)) : override;
 }
 
 function appended(list: unknown[], more: readonly unknown[]): unknown[] {
   for (const item of more) list.push(item);
   return list;
+}
+
+/** Skips an item that is written like an earlier one. It then does not replace an item between the two. */
+function appendedIfNew(list: unknown[], more: readonly unknown[]): unknown[] {
+  const known = new Set(list.map(spellingOf));
+  for (const item of more) if (known.size < known.add(spellingOf(item)).size) list.push(item);
+  return list;
+}
+
+/** Ignores the order of keys, and the quotes that a variable leaves around a number or a boolean in a map. */
+function spellingOf(item: unknown): string {
+  if (!isMap(item)) return JSON.stringify(item);
+  const keys = Object.keys(item).filter((key) => key !== SHORT_FORM);
+  const fields = keys.sort().map((key) => {
+    const value = item[key];
+    return `${JSON.stringify(key)}:${spellingOf(typeof value === 'object' ? value : textOf(value))}`;
+  });
+  return `{${fields.join()}}`;
 }
 
 function pairsOf(value: unknown): unknown[] {
@@ -78,9 +96,52 @@ const KEYS_OF_ITEMS: Readonly<Record<string, (item: unknown) => unknown>> = {
   volumes: (item) => mountOf(item).target,
 };
 
+/** The last item with a key takes the position of the first. */
+function lastByKey(items: readonly unknown[], keyOf: (item: unknown) => unknown): unknown[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}
+
 export function removeRepeatedItems(service: YamlMap): void {
+  // Docker first takes `/a` and `/a/` for different targets. The positions after that decide between them.
+  if (Array.isArray(service['volumes'])) service['volumes'] = lastByKey(service['volumes'], writtenTargetOf);
   for (const [key, keyOf] of Object.entries(KEYS_OF_ITEMS)) {
     const items = service[key];
-    if (Array.isArray(items)) service[key] = [...new Map(items.map((item) => [keyOf(item), item])).values()];
+    if (Array.isArray(items)) service[key] = lastByKey(items, keyOf);
+  }
+}
+
+/** The key under which a long form keeps the item as it was written. The schema allows any `x-` key. */
+const SHORT_FORM = 'x-\0short';
+
+/** The lists in which items with different contents can have the same key, and that have a short form. */
+const LONG_FORMS: Readonly<Record<string, (item: string) => YamlMap>> = {
+  configs: (source) => ({ source }),
+  secrets: (source) => ({ source }),
+  env_file: (path) => ({ path, required: true }),
+  volumes: longFormOf,
+};
+
+/**
+ * Does what Docker does after each file: keeps one item per key, and writes it in the long form. A short form in a later
+ * file thus never counts as a repetition.
+ */
+export function normalizeLists(service: YamlMap): void {
+  removeRepeatedItems(service);
+  for (const [key, expand] of Object.entries(LONG_FORMS)) {
+    const items = service[key];
+    if (!Array.isArray(items)) continue;
+    service[key] = items.map((item) => (typeof item === 'string' ? { ...expand(item), [SHORT_FORM]: item } : item));
+  }
+}
+
+/** Docker gives the secrets of an included project their default target before it merges them. */
+export function addDefaultTargets(service: YamlMap): void {
+  for (const secret of itemsOf(service['secrets']).filter(isMap)) secret['target'] ??= targetOf('/run/secrets')(secret);
+}
+
+export function restoreShortForms(service: YamlMap): void {
+  for (const key in LONG_FORMS) {
+    const items = service[key];
+    if (Array.isArray(items)) service[key] = items.map((item) => mapOf(item)[SHORT_FORM] ?? item);
   }
 }

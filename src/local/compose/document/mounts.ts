@@ -1,6 +1,7 @@
 /** The `volumes` of a service. */
 import { isAbsolute, join, posix, resolve } from 'node:path';
-import { booleanOf, isMap, mapOf, textOf } from './yaml-values.ts';
+import { excerpt } from './parse-context.ts';
+import { booleanOf, isMap, mapOf, textOf, type YamlMap } from './yaml-values.ts';
 
 /** A directory, file or volume that is mounted at `target` in the container. */
 export interface VolumeMount {
@@ -31,6 +32,10 @@ function partsOf(volume: unknown): { source: string; target: string; mode: strin
   return { source, target, mode, isPath: PATH.test(source) };
 }
 
+export function writtenTargetOf(volume: unknown): string {
+  return partsOf(volume).target;
+}
+
 export function isVolumeName(source: string): boolean {
   return source !== '' && !PATH.test(source);
 }
@@ -48,6 +53,21 @@ export function mountOf(volume: unknown, volumes: unknown = {}): VolumeMount {
     isReadOnly: mode.split(',').includes('ro'),
     isExternal: isPath || isOnDevice || isMap(external) || booleanOf(external),
   };
+}
+
+/** The map for `[source:]target[:mode]`, without the modes that mean nothing to ottla. */
+export function longFormOf(volume: string): YamlMap {
+  const { source, target, isReadOnly } = mountOf(volume);
+  const kind = PATH.test(source) ? { type: 'bind', bind: { create_host_path: true } } : { type: 'volume', volume: {} };
+  return { ...kind, ...(source === '' ? {} : { source }), target, ...(isReadOnly ? { read_only: true } : {}) };
+}
+
+/** The reason why Docker rejects `[source:]target[:mode]`. It takes every single letter before a colon for a drive. */
+export function shortFormProblem(volume: string): string | undefined {
+  const sections = volume.replaceAll(/(?<=^|:)\p{L}:(?:\p{L}(?=:))?/gu, 'drive').split(':');
+  if (volume.length === 1 || volume.length === 2) return undefined;
+  if (sections.includes('')) return `the volume ${excerpt(volume)} has an empty part`;
+  return sections.length > 3 ? `the volume ${excerpt(volume)} has too many colons` : undefined;
 }
 
 /** Makes the source of a mount absolute: a relative path starts at `directory`, and `~` is the home directory. */

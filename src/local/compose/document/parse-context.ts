@@ -15,6 +15,8 @@ const MAX_INCLUDED_FILES = 1000;
 /** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
 export interface ComposeProblem {
   readonly message: string;
+  /** The message without the name of the file, if it starts with one. */
+  readonly text?: string;
   /** The service that has the problem; undefined for one of the whole project. */
   readonly service?: string | undefined;
   /** True when ignoring the problem would change the service. The start fails if ottla runs this service. */
@@ -37,6 +39,7 @@ export class ParseContext {
   /** The names of all variables that the files refer to. */
   readonly usedVariables = new Set<string>();
   readonly #problems = new Map<string, ComposeProblem>();
+  readonly #earlyProblems: { path: string; service: string | undefined; text: string }[] = [];
   /** Each file is read once, because it may be a pipe. */
   readonly #texts: Map<string, DecodedText>;
   #valueCount = 0;
@@ -54,7 +57,19 @@ export class ParseContext {
   }
 
   get problems(): ComposeProblem[] {
-    return [...this.#problems.values()];
+    const problems = [...this.#problems.values()];
+    const known = new Set(problems.map(({ message, text }) => text ?? message));
+    for (const { path, service, text } of this.#earlyProblems)
+      if (known.size < known.add(text).size) problems.push({ message: `${path}: ${text}`, service });
+    return problems;
+  }
+
+  /**
+   * Reports what Docker rejects in one file, even if a later file replaces it. It is a warning, and is left out when the
+   * merged project has the same problem.
+   */
+  reportEarly(path: string, service: string | undefined, text: string): void {
+    this.#earlyProblems.push({ path, service, text });
   }
 
   report(problem: ComposeProblem): void {

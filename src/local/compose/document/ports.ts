@@ -11,8 +11,8 @@ export interface PublishedPort {
 }
 
 export interface ParsedPorts {
-  /** Only those for TCP. */
-  readonly ports: readonly PublishedPort[];
+  /** Only those for TCP. Lazy, because a range may be long. */
+  readonly ports: Iterable<PublishedPort>;
   /** The reason why Docker rejects the entry. With `isFatal`, ottla cannot determine its ports either. */
   readonly problem?: { readonly text: string; readonly isFatal: boolean };
 }
@@ -32,10 +32,7 @@ export function readPorts(entry: unknown): ParsedPorts {
   // A single container port may have several host ports; Docker takes a free one of them.
   if (host.count !== 0 && host.count !== container.count && container.count > 1)
     return invalid(`ports ${address} has ranges of different lengths`);
-  const ports = Array.from({ length: /^(?:tcp)?$/i.test(protocol) ? container.count : 0 }, (_, i) => ({
-    host: host.count === 0 ? 0 : host.from + i,
-    container: container.from + i,
-  }));
+  const ports = /^(?:tcp)?$/i.test(protocol) ? portsIn(host, container) : [];
   const ip = parts
     .slice(0, -2)
     .join(':')
@@ -44,7 +41,17 @@ export function readPorts(entry: unknown): ParsedPorts {
   return { ports, problem: { text: `${excerpt(ip)} in ports is not an IP address`, isFatal: false } };
 }
 
-function rangeOf(text: string): { from: number; count: number } | undefined {
+interface PortRange {
+  readonly from: number;
+  readonly count: number;
+}
+
+function* portsIn(host: PortRange, container: PortRange): Iterable<PublishedPort> {
+  for (let i = 0; i < container.count; i++)
+    yield { host: host.count === 0 ? 0 : host.from + i, container: container.from + i };
+}
+
+function rangeOf(text: string): PortRange | undefined {
   const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
   const isValid = Number(from) <= Number(to) && Number(to) <= 65_535;
   return isValid ? { from: Number(from), count: Number(to) - Number(from) + 1 } : undefined;

@@ -108,9 +108,11 @@ export class ServiceReader {
     const unique = new Map<string, PublishedPort>();
     for (const entry of itemsOf(this.#service['ports'])) {
       const { ports, problem } = readPorts(entry);
-      this.#context.countValues(ports.length, `the ports of ${this.#name}`);
       if (problem !== undefined) this.#report(problem.text, problem.isFatal, false);
-      for (const port of ports) unique.set(`${port.host}:${port.container}`, port);
+      for (const port of ports) {
+        this.#context.countValues(1, `the ports of ${this.#name}`);
+        unique.set(`${port.host}:${port.container}`, port);
+      }
     }
     return [...unique.values()];
   }

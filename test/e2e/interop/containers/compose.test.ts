@@ -52,6 +52,46 @@ const one = (text: string | Buffer, others: Project['files'] = {}): Project => (
 const overridden = (base: string, overlay: string): Project =>
   one(KAFKA + base, { 'compose.override.yaml': `services:\n  kafka:\n${overlay}` });
 
+/** A project that merges lists of one key, in one of the ways in which Docker merges services. */
+const listsIn = (form: 'files' | 'extends' | 'extended file' | 'included file', key: string, lists: string[]) => {
+  const top = 'volumes: { data: }\nsecrets: { a: { file: a.env }, b: { file: b.env } }\n';
+  const service = (name: string, list = '', more = '') => `  ${name}: { image: a, ${key}: [${list}], ${more} }\n`;
+  const [first, ...later] = lists;
+  const links = later.map((list, i) => service(`s${i + 1}`, list, `extends: s${i}`));
+  const text = {
+    files: lists.map((list) => `services:\n${service('s0', list)}`).join('---\n'),
+    extends: `services:\n${service('s0', first)}${links.join('')}`,
+    'extended file': `services:\n${service('s0', later[0], 'extends: { file: base.yml, service: s0 }')}`,
+    'included file': `include: [base.yml]\nservices:\n${service('s0', later[0])}`,
+  }[form];
+  return one(top + text, { 'base.yml': `services:\n${service('s0', first)}`, 'a.env': 'A=a', 'b.env': 'A=b' });
+};
+
+/** Two items of a list that compete for the same place, and another spelling of the first. */
+const RIVALS = [
+  ['volumes', '{ type: volume, source: data, target: /d }', './b:/d', 'data:/d'],
+  ['volumes', '{ type: bind, source: ./a, target: /d }', './b:/d', '{ target: /d, source: ./a, type: bind }'],
+  ['volumes', './a:/d', './b:/d', './a/:/d'],
+  ['secrets', '{ source: a, target: /k }', '{ source: b, target: /k }', '{ target: /k, source: a }'],
+  ['secrets', 'a', '{ source: b, target: /run/secrets/a }', '{ source: a }'],
+  ['env_file', 'a.env', 'b.env', './a.env'],
+] as const;
+
+const REPEATED = RIVALS.flatMap(([key, item, rival, respelt]) =>
+  [item, respelt].flatMap((again) =>
+    (
+      [
+        ['files', [item, `${rival}, ${again}`]],
+        ['files', [item, rival, again]],
+        ['files', ['', `${item}, ${rival}, ${again}`]],
+        ['extends', [item, rival, again]],
+        ['extended file', [item, `${rival}, ${again}`]],
+        ['included file', [item, `${rival}, ${again}`]],
+      ] as const
+    ).map(([form, lists]) => [key, form, [...lists]] as [string, typeof form, string[]]),
+  ),
+);
+
 const ACCEPTED: Record<string, Project> = {
   'UTF-16': one(Buffer.from(`\ufeff${USES_A}`.replaceAll('\n', '\r\n'), 'utf16le')),
   'paths and quotes in .env': one(`${KAFKA}    env_file: .env\n`, {
@@ -92,6 +132,14 @@ const ACCEPTED: Record<string, Project> = {
     { 'a.env': 'A=${\nB="${UNSET:?}"\n' },
   ),
   'empty values in an override file': overridden('    ports: [1]\n    command: a\n', '    ports:\n    command:\n'),
+  'an invalid mount that extends replaces': one(
+    `${KAFKA}    extends: { file: b.yml, service: b }\n    volumes: [./a:/a]\n`,
+    {
+      'b.yml': 'services: { b: { volumes: [{ type: bind, source: ./b, target: /a, sourc: b }] } }',
+    },
+  ),
+  'a drive letter in a volume that is reset': overridden('    volumes: ["c:/a:/a:ro"]\n', '    volumes: !reset []\n'),
+  'one target with and without a slash': one(`${KAFKA}    volumes: [./a:/c, ./b:/c/, ./c:/c]\n`),
   'a service that is reset': one(`${KAFKA}  b: { image: b }\n---\nservices: { b: !reset null }\n`),
 };
 
@@ -101,6 +149,9 @@ const REJECTED: Record<string, Project> = Object.fromEntries(
     ...['environment:', 'environment: { 1: a }', 'ports: "1:1"', 'ports: [{ published: 1 }]', 'command: [sleep, 1]'],
     ...[
       'volumes: [{ source: ./a, target: /a }]',
+      'volumes: ["./a:/a:ro:z"]',
+      'volumes: ["./a:"]',
+      'volumes: [{ type: bind, target: /a }]',
       'networks: [other]',
       'secrets: [s]',
       'configs: [c]',
@@ -117,6 +168,32 @@ const REJECTED: Record<string, Project> = Object.fromEntries(
   ].map((line) => [line, one(`${KAFKA}    ${line}\n`, { '.env': '' })]),
 );
 
+/** Mistakes in a part of a file that the merged project does not have. */
+const REJECTED_BEFORE_MERGE: Record<string, Project> = {
+  'an overridden port': overridden('    ports: ["a:1"]\n', '    ports: !override ["1:1"]\n'),
+  'a port that is reset': overridden('    ports: ["x:1:1"]\n', '    ports: !reset []\n'),
+  'an overridden volume': overridden('    volumes: [":/a"]\n', '    volumes: ["./a:/a"]\n'),
+  'a bind mount without a source in an extended file': one(
+    `${KAFKA}    extends: { file: b.yml, service: b }\n    volumes: [./a:/a]\n`,
+    {
+      'b.yml': 'services: { b: { volumes: [{ type: bind, target: /a }] } }',
+    },
+  ),
+  'an overridden empty value': overridden('    hostname:\n', '    hostname: a\n'),
+  'a key that only a later file adds': one(
+    `${KAFKA}    depends_on: { b: {} }\n  b: { image: b }\n---\nservices: { kafka: { depends_on: [b] } }`,
+  ),
+  'a port of an included service': one('include: [b.yml]\nservices: { kafka: { ports: !reset [] } }', {
+    'b.yml': `${KAFKA}    ports: [70000]\n`,
+  }),
+  'a port of another service in an extended file': one(
+    'services: { a: { extends: { file: b.yml, service: kafka } } }',
+    {
+      'b.yml': `${KAFKA}  other: { ports: ["1-2:3-5"] }\n`,
+    },
+  ),
+};
+
 describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
   test.each(Object.entries(ACCEPTED))('accepts %s', async (_, project) => {
     const { docker } = await expectSame(project);
@@ -127,8 +204,19 @@ describe.skipIf(isMissing('docker-compose'))('docker compose config', () => {
     expect((await expectSame(project)).docker.view).toBeUndefined();
   });
 
+  test.each(Object.entries(REJECTED_BEFORE_MERGE))('rejects %s, of which ottla warns', async (_, project) => {
+    const { docker, ottla } = await expectSame(project);
+    expect(docker.view).toBeUndefined();
+    expect(ottla.view, ottla.messages).toBeDefined();
+  });
+
+  test.each(REPEATED)('merges repeated %s in %s: %j', async (key, form, lists) => {
+    const { docker } = await expectSame(listsIn(form, key, lists));
+    expect(docker.view, docker.messages).toBeDefined();
+  });
+
   // docs/reference/differences.md names this difference.
-  test('drops a repeated value in extends, which wins in ottla', async () => {
+  test('drops a repeated variable in extends, which wins in ottla', async () => {
     const extension = (name: string, base: string, value: number) =>
       `  ${name}: { extends: ${base}, environment: [A=${value}] }\n`;
     const text = `${KAFKA}    environment: [A=1]\n${extension('b', 'kafka', 2)}${extension('c', 'b', 1)}`;
