@@ -94,6 +94,15 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
 }
 
+/** True when a chain may be that of a committer which the coordinator has forgotten: it reached that commit, and ended before the next. */
+function fitsForgottenCommit({ first, deliveries }: FetchChain, oldest: CommitSeries | undefined): boolean {
+  if (oldest === undefined || first.closedMs === null || first.closedMs > oldest.firstMs) return false;
+  const { beforeOffset } = oldest;
+  return (
+    beforeOffset !== null && deliveries.some((it) => it.firstOffset <= beforeOffset && beforeOffset <= it.endOffset)
+  );
+}
+
 /** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
 function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
   const { groupId, chains, series, restoredMembers } = history;
@@ -102,8 +111,11 @@ function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }):
   const mayBeOwn = ({ clientId, firstMs }: FetchChain['first']): boolean =>
     clientIds.has(clientId) ||
     restoredMembers.some((it) => it.clientId === clientId && it.end !== null && firstMs <= it.end.timeMs);
+  // Restored members tell who has committed before.
+  const oldest = restoredMembers.length === 0 ? series[0] : undefined;
   const unjoined = chains.filter(
-    ({ first, members }) => members.length === 0 && first.firstMs <= lastMs && mayBeOwn(first),
+    (it) =>
+      it.members.length === 0 && it.first.firstMs <= lastMs && (mayBeOwn(it.first) || fitsForgottenCommit(it, oldest)),
   );
   return union(sentToMembers(groupId, lastMs, chains), fetchedOffsetsOf(unjoined));
 }
