@@ -6,9 +6,9 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { fetchRequest, fetchResponse } from '../../../../src/common/protocol/messages/01-fetch.ts';
 import { type Broker, type RunningCluster, startBroker, startCluster } from '../../../../src/index.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
-import { createKafka } from '../../../support/kafkajs.ts';
 import { BackgroundProcess, isMissing, run } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
+import { stableOffset } from '../../../support/raw-transactions.ts';
 import { untilMetadataPropagated } from '../../../support/settled.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
 import { until } from '../../../support/wait.ts';
@@ -26,8 +26,8 @@ interface Case {
 const VALUE = 'value'.repeat(100);
 const RECORDS = [0, 1, 2].map((n) => ({ key: `k${n}`, value: VALUE }));
 const LINES = RECORDS.map(({ key, value }, offset) => `${offset} ${key} ${value}`);
-const DONE = { create: true, produce: LINES, consume: '3' };
-const NOT_DONE = { create: false, produce: [], consume: '-1' };
+const DONE = { create: true, produce: LINES, consume: 3 };
+const NOT_DONE = { create: false, produce: [], consume: -1 };
 
 const CASES = CLIENTS.filter(({ isInCi }) => IS_FULL_RUN || isInCi).flatMap((client): Case[] => [
   ...(client.steps ?? ALL_STEPS).map((step) => ({ client, step })),
@@ -36,26 +36,19 @@ const CASES = CLIENTS.filter(({ isInCi }) => IS_FULL_RUN || isInCi).flatMap((cli
 
 let topicCount = 0;
 
-async function committedOffset({ bootstrapServers }: Target, topic: string): Promise<string | undefined> {
-  const admin = createKafka(bootstrapServers, { retry: { retries: 10 } }).admin();
-  await admin.connect();
-  const [offsets] = await admin.fetchOffsets({ groupId: topic, topics: [topic] }).finally(() => admin.disconnect());
-  return offsets?.partitions[0]?.offset;
-}
-
 /** Creates what the step needs. Returns the arguments of its process, and a function that reads its effect from the broker. */
 async function prepare(target: Target, { client, step, codec }: Case) {
   const topic = `orders-${topicCount++}`;
+  const [address = ''] = target.bootstrapServers.split(',');
   if (step !== 'create') await target.createTopic({ name: topic, partitions: 1 });
   const effects: Record<Step, () => Promise<unknown>> = {
     create: async () => (await target.topics()).includes(topic),
     produce: async () => (await target.records(topic)).map(({ offset, key, value }) => `${offset} ${key} ${value}`),
-    consume: () => committedOffset(target, topic),
+    consume: () => stableOffset(address, topic, topic),
   };
   if (step === 'consume') await target.produce(topic, RECORDS);
   expect(await effects[step]()).toEqual(NOT_DONE[step]);
   const [program, ...args] = client.command;
-  const [address = ''] = target.bootstrapServers.split(',');
   const options = { env: { ...client.env, VALUE, CODEC: codec } };
   return { topic, command: [program, [...args, step, address, topic], options] as const, effect: effects[step] };
 }
