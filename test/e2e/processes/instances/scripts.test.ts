@@ -254,6 +254,11 @@ describe('with another instance selected', () => {
   ]);
   script('stop means the running one', 'alpha', [...selectBeta, 'create', 'stop without a name']);
   script('the default cluster is not created', '| lab', ['create', 'select', 'cluster: create, port B']);
+  script('start --brokers creates the default cluster, and names the selected one', '| lab', [
+    'create',
+    'select',
+    'cluster: create, port B, start --brokers',
+  ]);
   script('the default cluster is created beside another kind', '| shop classic', [
     'create',
     'select',

@@ -24,11 +24,17 @@ export function writeFiles(plan: Plan, edits: Properties = {}): void {
     writeFileSync(join(plan.project, name), text);
 }
 
+interface CompleteResult extends ProcessResult {
+  /** True for a subcommand of `ottla cluster`. */
+  readonly isClusterCommand: boolean;
+}
+
 /** Runs a command line with all options and variables. */
-export function runComplete(run: Run, plan: Plan, release?: string): Promise<ProcessResult> {
+export async function runComplete(run: Run, plan: Plan, release?: string): Promise<CompleteResult> {
   const all = plan.setup.complete(plan);
   const commands = release === undefined ? run.chooseValue(all) : (Object.values(all)[0] ?? []);
-  return run.machine.run(commands, { cwd: plan.project, env: variablesOf(plan), release });
+  const result = await run.machine.run(commands, { cwd: plan.project, env: variablesOf(plan), release });
+  return { ...result, isClusterCommand: commands[0]?.[1] === 'cluster' };
 }
 
 interface ActionResult extends ProcessResult {

@@ -55,12 +55,15 @@ export const create: Step<Setup> = async (run, setup) => {
   mkdirSync(machine.diskOf(setup.label), { recursive: true });
   writeFiles(plan);
   const result = await runComplete(run, plan, release);
-  if (setup === DEFAULT_CLUSTER && model.selected?.setup.family === 'cluster') {
-    expectFailure(result, `"${model.selected.name}" is selected`);
+  const bypassed = setup === DEFAULT_CLUSTER && model.selected?.setup.family === 'cluster' ? model.selected : undefined;
+  // `ottla cluster` might mean the selected cluster. `ottla start --brokers` always means the default one.
+  if (bypassed !== undefined && result.isClusterCommand) {
+    expectFailure(result, `"${bypassed.name}" is selected`);
   } else if (holder !== undefined) {
     await expectPortError(run, result, holder);
   } else {
     expectSuccess(result);
+    if (bypassed !== undefined) expect(result.stderr).toContain(`Commands use the selected cluster "${bypassed.name}"`);
     const rows = await machine.ps();
     const row = rows.find(({ name }) => !model.all.some((it) => it.name === name)) ?? expect.unreachable('no new row');
     const name = setup.family === 'scripts' ? row.name : setup.label;
