@@ -290,6 +290,43 @@ describe('the cleaner', () => {
     next.close(2);
   });
 
+  const removeSegments = (from: number) => (path: string) => {
+    for (const name of readdirSync(path)) if (Number.parseInt(name, 10) >= from) rmSync(join(path, name));
+  };
+  test.each([
+    ['its directory', 0, (path: string) => rmSync(path, { recursive: true })],
+    ['all segments', 0, removeSegments(0)],
+    ['its last segments', 2, removeSegments(2)],
+  ])('keeps a key deleted at the reused offsets of a log that has lost %s', (_, keptCount, lose) => {
+    const directory = formattedDirectory();
+    const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG, segmentBytes: 100 });
+    const open = () => {
+      const { environment, clock } = setUp();
+      const manager = LogManager.open({ directories: [directory], configOf, environment });
+      return { manager, clock, log: manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg') };
+    };
+    const first = open();
+    for (let i = 0; i < 5; i++) add(first.log, rows([`old${i}`, 'x'])());
+    first.manager.cleaner.cleanNow(first.log);
+    first.clock.advance(1);
+    first.manager.abandon();
+    lose(join(directory, 't-0'));
+
+    const { manager, clock, log } = open();
+    // Until a record is written, the files may be restored, and their gaps need the offset.
+    expect([log.logEndOffset, manager.cleaner.checkpointOf(log)]).toEqual([keptCount, 5]);
+    add(log, rows(['a', '1'], ['a', null])());
+    const checkpoint = readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
+    for (let i = 0; i < 6; i++) {
+      add(log, rows([`new${i}`, 'x'])());
+      if (i >= 3) manager.cleaner.cleanNow(log);
+      clock.advance(CONFIG.deleteRetentionMs);
+    }
+    expect(recordsOf(log).filter((record) => record.includes(' a='))).toEqual([]);
+    expect(checkpoint).toBe(`0\n1\nt 0 ${Math.max(1, keptCount)}\n`);
+    manager.close(2);
+  });
+
   // Logs are opened before the metadata is read, so their cleanup policies are not known yet.
   test('a kill at any step loses no key, although the next start does not know that the topic is compacted', () => {
     const directory = formattedDirectory();
