@@ -11,7 +11,6 @@ const MAX_RELATIVE_OFFSET = 0x7fffffff;
 /** Appends records to a log: validates, writes, then updates the in-memory state. */
 export class LogAppender {
   readonly #core: LogCore;
-  #isFirstAppend = true;
 
   constructor(core: LogCore) {
     this.#core = core;
@@ -123,11 +122,8 @@ export class LogAppender {
       );
     }
     this.#core.ensureDirectory();
-    if (this.#isFirstAppend) {
-      // A log that has lost its end reuses offsets. Until now, the lost files could have been restored.
-      this.#core.onRecordsReplaced?.(this.#core.logEndOffset);
-      this.#isFirstAppend = false;
-    }
+    // A log that has lost its end reuses offsets. Until now, the lost files could have been restored.
+    this.#core.onRecordsReplaced?.(this.#core.logEndOffset);
     if (this.#core.segments.active.shouldRoll(this.#core.config, plan)) {
       // The earliest possible start: otherwise a gap from the leader's compaction would look like lost records.
       this.#core.rollAt(Math.min(baseOffset, plan.lastOffset - MAX_RELATIVE_OFFSET));

@@ -57,6 +57,9 @@ export class LogManager {
         directories.online.flatMap((directory) => [...directory.initialOffsets.cleanerOffsets]),
       );
       for (const directory of [...directories.online]) manager.#loadLogsOrTakeOffline(directory);
+      // A directory that had a log earlier may still list it.
+      for (const { initialOffsets, logs } of directories.online)
+        manager.cleaner.loadCheckpoints([...initialOffsets.cleanerOffsets].filter(([name]) => logs.has(name)));
       manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
       manager.#persistDataLoss();
       return manager;
@@ -202,6 +205,12 @@ export class LogManager {
     const name = partitionName(topic, partition);
     const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
     const scheduleCheckpoint = (): void => this.#scheduleCheckpoint(this.#logs.get(name)?.dataDir ?? directory);
+    const checkpointNow = (): void => {
+      const existing = this.#logs.get(name);
+      if (existing === undefined) return;
+      this.#onLogChanged(existing.log);
+      existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
+    };
     return PartitionLog.open({
       directory: `${directory.path}/${name}`,
       topic,
@@ -217,12 +226,7 @@ export class LogManager {
       onRecoveryPointLowered: scheduleCheckpoint,
       onRecordsDeleted: scheduleCheckpoint,
       syncRecoveryPoint: () => this.#logs.get(name)?.dataDir.checkpointRecoveryPoints(),
-      onRecordsReplaced: (offset) => {
-        const existing = this.#logs.get(name);
-        if (!this.cleaner.rewindCheckpoint(name, offset) || existing === undefined) return;
-        this.#onLogChanged(existing.log);
-        existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
-      },
+      onRecordsReplaced: (offset) => this.cleaner.rewindCheckpoint(name, offset, checkpointNow),
       environment: this.#environment,
       corruptionRegistry: this.corruptionRegistry,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,

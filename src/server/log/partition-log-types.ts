@@ -157,7 +157,7 @@ export interface OpenLogOptions {
   readonly onRecordsDeleted?: () => void;
   /** Writes the recovery point to the disk before it returns. */
   readonly syncRecoveryPoint?: () => void;
-  /** Called before records from `offset` on, which may have been lost, are replaced by others that may be less compacted. */
+  /** Called before each append, truncation and repair. From `offset` on, the log may then have records that are not compacted. */
   readonly onRecordsReplaced?: (offset: number) => void;
   /** Records detected corruption and data loss. Default: an in-memory registry for this log alone. */
   readonly corruptionRegistry?: CorruptionRegistry;

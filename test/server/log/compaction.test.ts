@@ -290,43 +290,6 @@ describe('the cleaner', () => {
     next.close(2);
   });
 
-  const removeSegments = (from: number) => (path: string) => {
-    for (const name of readdirSync(path)) if (Number.parseInt(name, 10) >= from) rmSync(join(path, name));
-  };
-  test.each([
-    ['its directory', 0, (path: string) => rmSync(path, { recursive: true })],
-    ['all segments', 0, removeSegments(0)],
-    ['its last segments', 2, removeSegments(2)],
-  ])('keeps a key deleted at the reused offsets of a log that has lost %s', (_, keptCount, lose) => {
-    const directory = formattedDirectory();
-    const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG, segmentBytes: 100 });
-    const open = () => {
-      const { environment, clock } = setUp();
-      const manager = LogManager.open({ directories: [directory], configOf, environment });
-      return { manager, clock, log: manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg') };
-    };
-    const first = open();
-    for (let i = 0; i < 5; i++) add(first.log, rows([`old${i}`, 'x'])());
-    first.manager.cleaner.cleanNow(first.log);
-    first.clock.advance(1);
-    first.manager.abandon();
-    lose(join(directory, 't-0'));
-
-    const { manager, clock, log } = open();
-    // Until a record is written, the files may be restored, and their gaps need the offset.
-    expect([log.logEndOffset, manager.cleaner.checkpointOf(log)]).toEqual([keptCount, 5]);
-    add(log, rows(['a', '1'], ['a', null])());
-    const checkpoint = readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
-    for (let i = 0; i < 6; i++) {
-      add(log, rows([`new${i}`, 'x'])());
-      if (i >= 3) manager.cleaner.cleanNow(log);
-      clock.advance(CONFIG.deleteRetentionMs);
-    }
-    expect(recordsOf(log).filter((record) => record.includes(' a='))).toEqual([]);
-    expect(checkpoint).toBe(`0\n1\nt 0 ${Math.max(1, keptCount)}\n`);
-    manager.close(2);
-  });
-
   // Logs are opened before the metadata is read, so their cleanup policies are not known yet.
   test('a kill at any step loses no key, although the next start does not know that the topic is compacted', () => {
     const directory = formattedDirectory();
@@ -536,4 +499,102 @@ test('compaction does not restart the retention of records without timestamps', 
   expect(log.applyRetention()).toBe(0);
   clock.advance(1);
   expect(log.applyRetention()).toBe(1);
+});
+
+describe('a key stays deleted at offsets that were compacted before', () => {
+  function open(directories: string[], fileSystem = nodeFileSystem) {
+    const { environment, clock } = setUp();
+    const configOf = () => ({ ...DEFAULT_LOG_CONFIG, ...CONFIG, segmentBytes: 100 });
+    const manager = LogManager.open({ directories, configOf, environment: { ...environment, fileSystem } });
+    return { manager, clock, log: manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg') };
+  }
+  type Opened = ReturnType<typeof open>;
+
+  /** A data directory with a log that is compacted up to offset 5. */
+  function compactedDirectory(): string {
+    const directory = formattedDirectory();
+    const { manager, clock, log } = open([directory]);
+    for (const keys of ['b', 'c', 'def']) add(log, rows(...[...keys].map((key): Row => [key, 'x']))());
+    manager.cleaner.cleanNow(log);
+    clock.advance(1);
+    manager.abandon();
+    return directory;
+  }
+
+  const removeSegments = (from: number) => (path: string) => {
+    for (const name of readdirSync(path)) if (Number.parseInt(name, 10) >= from) rmSync(join(path, name));
+  };
+  const addAndDeleteKey = ({ log }: Opened) => add(log, rows(['a', '1'], ['a', null])());
+
+  /** The records of that key, after the log has grown past its former end and the tombstone has expired. */
+  function remainsOfKey({ manager, clock, log }: Opened): string[] {
+    for (let i = 0; i < 6; i++) {
+      add(log, rows([`new${i}`, 'x'])());
+      if (i >= 3) manager.cleaner.cleanNow(log);
+      clock.advance(CONFIG.deleteRetentionMs);
+    }
+    const remains = recordsOf(log).filter((record) => record.includes(' a='));
+    manager.close(2);
+    return remains;
+  }
+
+  test.each([
+    ['its directory', 0, (path: string) => rmSync(path, { recursive: true })],
+    ['all segments', 0, removeSegments(0)],
+    ['its last segments', 2, removeSegments(2)],
+  ])('in a log that has lost %s', (_, endOffset, lose) => {
+    const directory = compactedDirectory();
+    lose(join(directory, 't-0'));
+    const opened = open([directory]);
+    // Until a record is written, the files may be restored, and their gaps need the offset.
+    expect([opened.log.logEndOffset, opened.manager.cleaner.checkpointOf(opened.log)]).toEqual([endOffset, 5]);
+    addAndDeleteKey(opened);
+    const checkpoint = readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
+    expect(remainsOfKey(opened)).toEqual([]);
+    expect(checkpoint).toBe(`0\n1\nt 0 ${Math.max(1, endOffset)}\n`);
+  });
+
+  test('after a truncation inside a batch', () => {
+    const opened = open([compactedDirectory()]);
+    add(opened.log, rows(['g', 'x'])());
+    opened.log.truncateTo(4);
+    expect(opened.log.logEndOffset).toBe(2);
+    addAndDeleteKey(opened);
+    expect(remainsOfKey(opened)).toEqual([]);
+  });
+
+  test('after a failed write of the checkpoint and a kill', () => {
+    const directory = compactedDirectory();
+    removeSegments(2)(join(directory, 't-0'));
+    let isFull = false;
+    const failing =
+      <A extends [string, ...unknown[]], R>(call: (...args: A) => R) =>
+      (...args: A): R => {
+        if (isFull && args[0].includes('cleaner-offset-checkpoint'))
+          throw Object.assign(new Error('full'), { code: 'ENOSPC', errno: -28, syscall: 'write' });
+        return call(...args);
+      };
+    const opened = open([directory], {
+      ...nodeFileSystem,
+      open: failing(nodeFileSystem.open),
+      writeFileAtomically: failing(nodeFileSystem.writeFileAtomically),
+    });
+    isFull = true;
+    expect(() => addAndDeleteKey(opened)).toThrow('appending records');
+    isFull = false;
+    addAndDeleteKey(opened);
+    opened.manager.abandon();
+    expect(remainsOfKey(open([directory]))).toEqual([]);
+  });
+
+  test('in a lost log that was created again in another data directory', () => {
+    const directories = [temporaryDirectory(), compactedDirectory()] as const;
+    writeFileSync(join(directories[0], 'meta.properties'), 'directory.id=_EkOrYngTSyEGigPJ1IRkg\n');
+    rmSync(join(directories[1], 't-0'), { recursive: true });
+    const opened = open([...directories]);
+    expect(opened.manager.directoryOf('t', 0)).toBe(directories[0]);
+    addAndDeleteKey(opened);
+    opened.manager.abandon();
+    expect(remainsOfKey(open([...directories]))).toEqual([]);
+  });
 });

@@ -108,13 +108,19 @@ export class LogCleaner {
       this.#pendingScans.set(log, endOffset);
   }
 
-  /** Makes a log dirty again from `offset` on; false when it is already. */
-  rewindCheckpoint(topicPartition: string, offset: number): boolean {
+  /** Makes a log dirty again from `offset` on, unless it is already. When `persist` throws, the next call tries again. */
+  rewindCheckpoint(topicPartition: string, offset: number, persist: () => void): void {
     // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
     const checkpoint = Math.max(1, offset);
-    if ((this.#checkpoints.get(topicPartition) ?? 0) <= checkpoint) return false;
+    const previous = this.#checkpoints.get(topicPartition) ?? 0;
+    if (previous <= checkpoint) return;
     this.#checkpoints.set(topicPartition, checkpoint);
-    return true;
+    try {
+      persist();
+    } catch (error) {
+      this.#checkpoints.set(topicPartition, previous);
+      throw error;
+    }
   }
 
   remove(log: PartitionLog): void {
