@@ -68,7 +68,8 @@ export class ProducerIds {
       const waiting = this.#waiting;
       this.#waiting = [];
       if (result instanceof KafkaError) {
-        for (const reply of waiting) reply(result);
+        // Kafka has only this error for a missing block. kafkajs does not retry REQUEST_TIMED_OUT.
+        for (const reply of waiting) reply(new KafkaError('COORDINATOR_LOAD_IN_PROGRESS'));
         return;
       }
       this.#nextBlock = result;
