@@ -102,7 +102,7 @@ export class ControllerChannel {
       report();
     };
     const call: Call = {
-      attempt: () => this.#attempt(call, request, deadlineMs, settle),
+      attempt: () => (isSettled ? undefined : this.#attempt(call, request, deadlineMs, settle)),
       fail: (error) => settle(() => request.reply(error)),
     };
     if (request.timeoutMs !== undefined) {

@@ -185,6 +185,19 @@ describe('a request to the active controller', () => {
     await expect(heartbeat()).rejects.toMatchObject({ errorName: 'STALE_BROKER_EPOCH' });
   });
 
+  // A repetition would time out at once, and close the connection that later requests share.
+  test('is not repeated when its attempt fails after its timeout', async () => {
+    leader = (await remote(1)).address;
+    const attempts: Callback<object>[] = [];
+    const result = resultOf<object>((reply) =>
+      channel.send({ local: () => {}, remote: (onResult) => attempts.push(onResult), reply, timeoutMs: 1 }),
+    );
+    await expect(result).rejects.toMatchObject({ errorName: 'REQUEST_TIMED_OUT' });
+    attempts[0]?.(new KafkaError('REQUEST_TIMED_OUT'));
+    channel.leaderChanged();
+    expect(attempts).toHaveLength(1);
+  });
+
   test('fails after its timeout, with or without a leader', async () => {
     await expect(heartbeat(50)).rejects.toMatchObject({ errorName: 'REQUEST_TIMED_OUT' });
     const { fake, address } = await remote(1);
