@@ -67,9 +67,9 @@ export interface StartBrokerOptions extends CommonOptions, SecurityOptions, Seed
   readonly logger?: Logger;
   /**
    * True for a broker that works as a server: the process runs until the broker is closed, and a fetch waits for records as
-   * long as the client asks. False for a test: its run ends even when it forgot to close the broker, and a fetch waits for
-   * 200 ms at most, so that an idle consumer stops quickly. The default is false, with one exception: a broker on a fixed port
-   * keeps a script running, unless the script uses the test calls, such as `produce` and `records`.
+   * long as the client asks. False for a test: its run ends even when it forgot to close the broker, and a fetch of
+   * version 11 or later waits for 200 ms at most, so that an idle consumer stops quickly. The default is false, with one exception:
+   * a broker on a fixed port keeps a script running, unless the script uses the test calls, such as `produce` and `records`.
    */
   readonly keepAlive?: boolean;
   /**

@@ -212,6 +212,20 @@ describe('consumers', () => {
     connection.close();
     expect(response.responses[0]?.partitions).toMatchObject([{ errorCode: 0, highWatermark: 0 }]);
   });
+
+  // kafka-go's Conn reports an empty response as a timeout, whatever its deadline.
+  test.each([2, 5, 10])('a fetch of version %d waits as long as the client asks', async (version) => {
+    const broker = await start({ topics: ['idle'] });
+    const [old, recent] = [await connectTo(broker.bootstrapServers), await connectTo(broker.bootstrapServers)];
+    const topics = [{ topic: 'idle', partitions: [{ partition: 0, partitionMaxBytes: 1000 }] }];
+    const request = { maxWaitMs: NEVER_MS, minBytes: 1, topics };
+    const waiting = old.send(fetchRequest, fetchResponse, version, request);
+    for (let i = 0; i < 2; i++) await recent.send(fetchRequest, fetchResponse, 11, request);
+    await broker.produce('idle', ['late']);
+    const response = await waiting;
+    for (const connection of [old, recent]) connection.close();
+    expect(response.responses[0]?.partitions).toMatchObject([{ errorCode: 0, highWatermark: 1 }]);
+  });
 });
 
 describe('faults', () => {

@@ -245,9 +245,9 @@ export class FetchCall {
   get #maxWaitMs(): number {
     const { replicaManager, fetch } = this.#services;
     const { maxWaitMs } = this.#request;
-    return this.#isFollower
-      ? replicaManager.expectedFollowers.maxWaitMs(this.#replicaId, maxWaitMs)
-      : Math.min(maxWaitMs, fetch.maxFetchWaitMs);
+    if (this.#isFollower) return replicaManager.expectedFollowers.maxWaitMs(this.#replicaId, maxWaitMs);
+    // kafka-go's Conn, which sends up to version 10, reports an early empty response as a timeout.
+    return this.#context.apiVersion <= 10 ? maxWaitMs : Math.min(maxWaitMs, fetch.maxFetchWaitMs);
   }
 
   #wait(delayedFetch: DelayedFetch): void {
