@@ -157,11 +157,12 @@ export function suiteHelpers(session: TestApiSession): SuiteHelpers {
           'INVALID_REQUEST',
           `waitForRecords takes a count before its options, received ${formatInput(count)}`,
         );
-      return listRecords(session, { topic, count: Number(count), timeoutMs: timeoutOf(options), limit });
+      return listRecords(session, { topic, count: Number(count), timeoutMs: options.timeoutMs, limit });
     },
     async waitForGroup(groupId, expected = {}) {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
-      const result = toGroupWaitResult(await waitForGroup(session, groupId, expected, timeoutOf(expected)));
+      const timeoutMs = timeoutOf(session, expected.timeoutMs);
+      const result = toGroupWaitResult(await waitForGroup(session, groupId, expected, timeoutMs));
       return result.skipped.length === 0 ? undefined : (result as Discardable<GroupWaitResult>);
     },
     async seed(input) {

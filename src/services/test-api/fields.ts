@@ -3,7 +3,6 @@
  * must be".
  */
 import * as v from 'valibot';
-import { DEFAULT_TIMEOUT_MS } from './waiting.ts';
 
 /** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_LENGTH = 32_767;
@@ -65,7 +64,9 @@ export function mapField<Value>(
   return v.pipe(rejectingArrays(v.record(v.string(), value, 'an object')), v.description(description));
 }
 
-export const timeoutMs = v.optional(integerField('The timeout of the wait.'), DEFAULT_TIMEOUT_MS);
+export const timeoutMs = v.optional(
+  integerField('The timeout of the wait. The default is 4000, or 10000 while a node is paused or partitioned.'),
+);
 
 /** The result of a call that only has an effect. */
 export const emptyResult = v.object({});

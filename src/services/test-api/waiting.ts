@@ -11,6 +11,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { similarName } from '../../common/base/text/closest.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
+import type { ClusterNode } from '../../local/cluster/node-control.ts';
 import {
   collectFindings,
   DOCTOR_TIMEOUT_FINDING,
@@ -23,11 +24,16 @@ import type { Closable, TestApiSession } from './session.ts';
 
 /** The timeout of a wait. */
 export interface WaitOptions {
-  /** The default is 4000. Test runners give a test more time, so the message can say what was missing. */
+  /**
+   * The default is 4000, or 10000 while a node is paused or partitioned. Test runners give a test more time, so the message can
+   * say what was missing.
+   */
   readonly timeoutMs?: number;
 }
 
 export const DEFAULT_TIMEOUT_MS = 4000;
+/** Outlasts the election of a controller and then the session of a broker. */
+const FAILOVER_TIMEOUT_MS = 10_000;
 /** A wait ends this long after its timeout, even when the brokers do not respond. */
 const GRACE_MS = 250;
 /** Without ottla's setups, Vitest and Jest time out a test after 5 s. A shorter wait must have thrown its full explanation by then. */
@@ -47,7 +53,10 @@ const MAX_SHOWN_FINDINGS = 6;
  * Throws KafkaError INVALID_REQUEST for a non-numeric value. Numeric strings, as from an environment variable, are
  * accepted.
  */
-export function timeoutOf({ timeoutMs = DEFAULT_TIMEOUT_MS }: { readonly timeoutMs?: number | undefined }): number {
+export function timeoutOf({ target }: TestApiSession, timeoutMs?: number): number {
+  const isSilent = ({ id, state }: ClusterNode) =>
+    state === 'paused' || target.networkPartitions?.blockedPeersOf(id).length;
+  if (timeoutMs === undefined) return target.nodes?.nodes.some(isSilent) ? FAILOVER_TIMEOUT_MS : DEFAULT_TIMEOUT_MS;
   if (!Number.isNaN(Number(timeoutMs))) return Number(timeoutMs);
   throw new KafkaError('INVALID_REQUEST', `timeoutMs must be a number of milliseconds, received ${timeoutMs}`);
 }

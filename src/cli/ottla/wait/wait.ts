@@ -7,7 +7,6 @@ import { waitForGroup } from '../../../services/test-api/groups/wait.ts';
 import { type StoredRecordJson, streamedRecordList } from '../../../services/test-api/records/json.ts';
 import { readRecordChunks, waitAndCount } from '../../../services/test-api/records/read.ts';
 import type { TestApiSession } from '../../../services/test-api/session.ts';
-import { timeoutOf } from '../../../services/test-api/waiting.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
@@ -32,7 +31,7 @@ async function groupResult(session: TestApiSession, options: WaitCommandOptions)
   const { group = '', members, lag, timeout: timeoutMs } = options;
   checkFields('waitForGroup', CALLS.waitForGroup.fields, { group, members, lag, timeoutMs });
   const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
-  const snapshot = await waitForGroup(session, group, expected, timeoutOf({ timeoutMs }));
+  const snapshot = await waitForGroup(session, group, expected, timeoutMs);
   const lagText = lag === undefined ? '' : `, and a lag of ${lag === 0 ? '0' : `at most ${lag}`}`;
   const state = `the group ${group} has ${pluralize(snapshot.status.members, 'member')}${lagText}`;
   const omissions = snapshot.group === undefined ? [] : unconsumedRecordMessages(snapshot.group);

@@ -10,7 +10,7 @@ import { formatWaitTime } from '../../../common/base/text/durations.ts';
 import type { FaultRule, FaultState } from '../../../server/broker/faults/types.ts';
 import type { TestApiSession } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../test-cluster.ts';
-import { rethrowWithTopicHint, waitUntil } from '../waiting.ts';
+import { rethrowWithTopicHint, timeoutOf, waitUntil } from '../waiting.ts';
 
 /** The longest single long poll, so that the wait soon fails over to another broker when one dies. */
 const MAX_WAIT_MS = 250;
@@ -74,7 +74,7 @@ export async function waitForHits(
   session: TestApiSession,
   id: number,
   hits: number,
-  timeoutMs: number,
+  timeoutMs = timeoutOf(session),
 ): Promise<FaultState> {
   const poll = (waitMs: number) => queryAnyBroker(session, (operations) => operations.awaitFault({ id, hits, waitMs }));
   let state = await poll(0);

@@ -9,7 +9,7 @@ import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { diagnosticsSourceOf } from '../remote.ts';
 import type { TestApiSession } from '../session.ts';
 import { StaleMemberGuard } from '../snapshots/stale-members.ts';
-import { waitUntil } from '../waiting.ts';
+import { timeoutOf, waitUntil } from '../waiting.ts';
 import {
   createGroupPoller,
   type GroupExpectation,
@@ -35,7 +35,7 @@ export function waitForGroup(
   session: TestApiSession,
   groupId: string,
   expected: GroupExpectation,
-  timeoutMs: number,
+  timeoutMs = timeoutOf(session),
 ): Promise<GroupPollResult> {
   const { clock } = session;
   const startMs = clock.nowMs();

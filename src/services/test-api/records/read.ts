@@ -1,6 +1,6 @@
 /** Reads the committed records of a topic. Only {@link listRecords} holds more than a chunk in memory. */
 import type { TestApiSession } from '../session.ts';
-import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
+import { timeoutOf } from '../waiting.ts';
 import { TopicRecordCounter } from './counter.ts';
 import { heapLimit, type ListMemoryLimit, listTooLargeError, recordSizeBytes } from './list-limit.ts';
 import { PartitionMerger } from './merge.ts';
@@ -16,7 +16,7 @@ export interface ReadRequest {
   readonly topic: string;
   /** The number of records to wait for. The topic may then be created later. */
   readonly count?: number | undefined;
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Reads only the first this many records. */
   readonly limit?: number | undefined;
   /** When set, the total size is checked against it before the first record is yielded. */
@@ -62,10 +62,10 @@ async function* readOnce(
   request: ReadRequest,
   progress = { bytes: 0 },
 ): AsyncGenerator<ConsumedTestRecord[], void> {
-  const { count, timeoutMs = DEFAULT_TIMEOUT_MS, limit = Number.POSITIVE_INFINITY, listLimit } = request;
+  const { count, timeoutMs, limit = Number.POSITIVE_INFINITY, listLimit } = request;
   const { partitions } = await (count === undefined
     ? reader.refreshOffsets()
-    : waitForCount(session, reader, { count, timeoutMs }));
+    : waitForCount(session, reader, { count, timeoutMs: timeoutOf(session, timeoutMs) }));
   if (listLimit !== undefined)
     await checkListLimit(reader.topic, new PartitionMerger(reader, partitions, limit), listLimit);
   const merge = new PartitionMerger(reader, partitions, limit);

@@ -7,6 +7,7 @@ import { call, startOwned } from '../../../../services/test-api/harness.ts';
 import { ottla } from '../../../../support/built-ottla.ts';
 import { createTempDir, removeTempDir } from '../../../../support/processes.ts';
 import { http } from '../../../../support/secured-http.ts';
+import { IS_WINDOWS } from '../../../../support/system.ts';
 import { until } from '../../../../support/wait.ts';
 
 const statesOf = ({ json }: { json: { nodes: { state: string }[] } }): string[] => json.nodes.map(({ state }) => state);
@@ -71,6 +72,18 @@ test('inside ottla exec, ottla cluster breaks its nodes, and a wait outlasts the
   await call(owned.url, 'POST /topics/orders/records', { records: ['back'] });
   expect((await waiting).json).toMatchObject({ records: [{ value: 'back' }] });
   expect(await run('cluster pause 1')).toMatchObject({ code: 0 });
+});
+
+test.skipIf(IS_WINDOWS)('a wait with the default timeout outlasts the failover of a paused leader', async () => {
+  const topics = [{ name: 'orders', records: ['a'] }];
+  await using cluster = await startCluster({ brokers: 2, controllers: 1, topics });
+  await cluster.moveLeader('orders', 0, 2);
+  await cluster.pause(2);
+  const [records, { json }] = await Promise.all([
+    cluster.waitForRecords('orders'),
+    call(cluster.url, 'GET /topics/orders/records?count=1'),
+  ]);
+  expect([records, json.records]).toMatchObject([[{ value: 'a' }], [{ value: 'a' }]]);
 });
 
 test('without ACLs each user may call, and learns only the own password', async () => {
