@@ -8,6 +8,7 @@ import { isBrokerProperty } from '../../common/configs/config-tables.ts';
 import { logDirsText } from '../../common/configs/log-dirs.ts';
 import { isReadByBroker } from '../../common/configs/node-configs.ts';
 import { listOf } from '../../common/configs/properties.ts';
+import { QUICK_FAILOVER } from '../../local/cluster/spec/server-properties.ts';
 import { InstanceError } from '../error.ts';
 import type { ServeOptions } from './broker-options.ts';
 
@@ -123,8 +124,7 @@ export function controllerProperties(
   const host = settings.get('clientPortAddress')?.replace(/^\[(.*)\]$/, '$1') || '127.0.0.1';
   const voter = hostAndPort(isWildcard(host) ? '127.0.0.1' : host, port);
   return new Map([
-    // A killed leader is replaced within seconds, as in `ottla cluster`.
-    ['broker.session.timeout.ms', '3000'],
+    ['broker.session.timeout.ms', QUICK_FAILOVER['broker.session.timeout.ms']],
     ...[...overrides].filter(([name]) => isBrokerProperty(name)),
     ['process.roles', 'controller'],
     ['node.id', String(CONTROLLER_ID)],

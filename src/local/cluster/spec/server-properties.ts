@@ -38,12 +38,12 @@ export function initialControllers(spec: ClusterSpec): string {
 
 /**
  * Shorter timeouts than Kafka's defaults. Latency on one machine is negligible, and a user who tries a failover does
- * not want to wait nine seconds. docs/reference/broker.md lists these properties.
+ * not want to wait nine seconds. A session still outlasts a stall of 3 s. docs/reference/broker.md lists these properties.
  */
-export const QUICK_FAILOVER: Readonly<Record<string, string>> = {
+export const QUICK_FAILOVER = {
   'controller.quorum.election.timeout.ms': '200',
   'controller.quorum.election.backoff.max.ms': '200',
-  'broker.session.timeout.ms': '3000',
+  'broker.session.timeout.ms': '5000',
   'broker.heartbeat.interval.ms': '500',
 };
 

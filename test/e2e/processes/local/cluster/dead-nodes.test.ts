@@ -5,7 +5,7 @@ import { until } from '../../../../support/wait.ts';
 
 test.each([
   [[], 'its port refuses connections'],
-  [['--override', 'broker.session.timeout.ms=3000'], 'its session has timed out'],
+  [['--override', 'broker.session.timeout.ms=5000'], 'its session has timed out'],
 ])('with %j, a killed active controller is fenced because %s', async (options, reason) => {
   const cluster = await TestCluster.start(options);
   onTestFinished(() => cluster.purge());

@@ -60,7 +60,7 @@ test("a cluster has Kafka's times until --no-like-kafka", async () => {
   await cluster.runSubcommand('stop');
   await cluster.runSubcommand('start', '--detach', '--no-like-kafka');
   expect(await rebalanceDelayOf(cluster.bootstrap)).toBe('0');
-  expect(properties()).toContain('broker.session.timeout.ms=3000');
+  expect(properties()).toContain('broker.session.timeout.ms=5000');
 });
 
 test('ottla exec passes it on, and --override wins', async () => {
@@ -87,7 +87,7 @@ test('ottla compose up restarts running brokers for it', async () => {
     return / broker\.session\.timeout\.ms=(\d+)/.exec(stdout)?.[1];
   };
   await compose('up', '-d');
-  expect(await sessionTimeout()).toBe('3000');
+  expect(await sessionTimeout()).toBe('5000');
   await compose('up', '-d', '--like-kafka');
   await compose('up', '-d');
   expect(await sessionTimeout()).toBe('9000');
