@@ -1,5 +1,5 @@
 /** The losses that a broker stores for `ottla doctor`. */
-import { existsSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { createKafka } from '../../../support/kafkajs.ts';
@@ -32,6 +32,7 @@ const control = (machine: Machine, words: string) => machine.run(`ottla cluster 
 const storedDamage = (machine: Machine): [{ foundMs: number }] =>
   JSON.parse(readFileSync(machine.expand('$DATA/ottla-damage.json'), 'utf8'));
 
+const CLEANER_CHECKPOINT = '$DATA/cleaner-offset-checkpoint';
 const ABOUT_ORDERS = { about: { topic: 'orders', partition: 0 } };
 
 export const FINDING_KINDS = [
@@ -139,6 +140,39 @@ export const FINDING_KINDS = [
       expect(storedDamage(machine)).toMatchObject([{ firstOffset: 1, nextOffset: 2, foundMs }]);
       expect(await machine.run('ottla consume orders $AT --exit', { code: 1 })).toBe('kept\n');
       expect(await machine.run('ottla consume orders $AT -p 0 -o 2 --exit')).toBe('later\n');
+    },
+  }),
+
+  dataKind({
+    name: 'gap above the cleaner',
+    title: 'a gap that an emptied cleaner-offset-checkpoint has caused is reported until that file is restored',
+    since: '0.8.0',
+    async write(machine) {
+      const first = await machine.serve('--allow-control');
+      // Each segment has two records.
+      await machine.run('ottla topics create orders $AT -c cleanup.policy=compact -c internal.segment.bytes=150');
+      // Compaction would keep an idempotent producer's last batch, and leave no gap.
+      for (const key of 'abbcde')
+        await machine.run(`ottla produce orders $AT -k ${key} -X enable.idempotence=false`, { input: key });
+      await machine.run('ottla force compact orders $AT');
+      await machine.run('ottla topics alter orders $AT -c cleanup.policy=delete');
+      await first.stop();
+      const checkpoint = readFileSync(machine.expand(CLEANER_CHECKPOINT), 'utf8');
+      writeFileSync(machine.expand(CLEANER_CHECKPOINT), '');
+      const second = await machine.serve();
+      await untilFinding(machine, 'storage-damaged', /offset 1\b/);
+      await second.stop();
+      expect(storedDamage(machine)).toMatchObject([{ isAboveCleanerOffset: true }]);
+      return { checkpoint };
+    },
+    async check(machine, { checkpoint }) {
+      const broker = await machine.serve();
+      expect(await untilFinding(machine, 'storage-damaged', /offset 1\b/)).toMatchObject(ABOUT_ORDERS);
+      await broker.stop();
+      writeFileSync(machine.expand(CLEANER_CHECKPOINT), checkpoint);
+      await machine.serve();
+      expect(await machine.run('ottla consume orders $AT --exit')).toBe('a\nb\nc\nd\ne\n');
+      expect(await machine.http('GET /ottla/v1/doctor')).toMatchObject({ findings: [] });
     },
   }),
 ];

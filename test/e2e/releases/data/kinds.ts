@@ -4,10 +4,18 @@ import { BROKER_KINDS } from './brokers.ts';
 import { FINDING_KINDS } from './findings.ts';
 import type { DataKind } from './kind.ts';
 import { MANAGED_KINDS } from './managed.ts';
+import { OLD_CLIENT_KINDS } from './old-clients.ts';
 import { SECURITY_KINDS } from './security.ts';
 import { SEED_KINDS } from './seeds.ts';
 
-const KINDS = [...BROKER_KINDS, ...SEED_KINDS, ...FINDING_KINDS, ...SECURITY_KINDS, ...MANAGED_KINDS];
+const KINDS = [
+  ...BROKER_KINDS,
+  ...OLD_CLIENT_KINDS,
+  ...SEED_KINDS,
+  ...FINDING_KINDS,
+  ...SECURITY_KINDS,
+  ...MANAGED_KINDS,
+];
 
 /** The kinds that a release writes. */
 export function dataKindsOf(version: string): DataKind[] {

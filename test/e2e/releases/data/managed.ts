@@ -14,6 +14,7 @@ type Started = { clusterId: string; bootstrapServers: string; containers?: objec
 
 const START_SHOP = 'ottla serve --name shop --detach --output json';
 const START_CLUSTER = 'ottla cluster start --detach --output json';
+const LOG_VOLUME = 'data:/tmp/kraft-combined-logs';
 
 function useCluster(machine: Machine, bootstrapServers: string, isSecured: boolean): void {
   machine.values['BROKER'] = bootstrapServers;
@@ -38,6 +39,39 @@ async function composeUp(machine: Machine, port: string, tag: string): Promise<v
   await machine.run('ottla compose up -d');
   machine.values['BROKER'] = `localhost:${port}`;
 }
+
+/** Its variables have no port, because an archive replaces ports, which would change their stored digest. */
+function writeKraftProject(machine: Machine, port: string, volumes: readonly string[]): void {
+  const kafka = { image: 'apache/kafka:3.9.0', ports: [`${port}:9092`], environment: { TOPIC: 'orders' }, volumes };
+  machine.write('compose.yaml', JSON.stringify({ services: { kafka }, volumes: { data: {} } }));
+  machine.values['BROKER'] = `localhost:${port}`;
+}
+
+/** Since 0.8.0, compose.json has the location of the data and a digest of the variables. Edits of the file change neither. */
+const editedProject = (location: 'a volume' | 'its container') =>
+  dataKind({
+    name: `compose project in ${location}`,
+    title: `a compose project knows the variables of its up, and that its data is in ${location}`,
+    since: '0.8.0',
+    async write(machine) {
+      const port = String(await freePort());
+      writeKraftProject(machine, port, location === 'a volume' ? [LOG_VOLUME] : []);
+      await machine.run('ottla compose up -d');
+      const orders = await writeOrders(machine);
+      await machine.run('ottla compose stop');
+      return { port, orders };
+    },
+    async check(machine, { port, orders }) {
+      machine.values['BROKER'] = `localhost:${port}`;
+      await machine.run('ottla compose start');
+      expect(await machine.run(`ottla compose exec kafka sh -c 'echo \${TOPIC}'`)).toBe('orders\n');
+      writeKraftProject(machine, port, location === 'a volume' ? [] : [LOG_VOLUME]);
+      await machine.run('ottla compose down');
+      await machine.run('ottla compose up -d');
+      if (location === 'a volume') await checkOrders(machine, orders);
+      else expect(await machine.run('kafka-topics $AT --list')).not.toContain('orders');
+    },
+  });
 
 const namedBroker = (name: string, { isRunning = false, directory = '' } = {}) =>
   dataKind({
@@ -132,4 +166,6 @@ export const MANAGED_KINDS = [
       expect(await machine.json('ottla compose --output json ls')).toMatchObject([{ name: 'shop', running: 1 }]);
     },
   }),
+  editedProject('a volume'),
+  editedProject('its container'),
 ];
