@@ -82,6 +82,20 @@ export const INSTANCE_KINDS: readonly InstanceKind[] = [
     },
   },
   {
+    title: 'a broker of start --create, with a dropped variable',
+    since: '0.8.0',
+    listed: [/^broker audit$/],
+    async create(machine, port) {
+      const env = { KAFKA_NUM_PARTITIONS: CONFIG.value, KAFKA_MESSAGE_MAX_BYTES: '54321' };
+      await machine.run(`ottla start audit --create --port ${port}`, { env });
+      await machine.run('ottla restart audit --unset KAFKA_MESSAGE_MAX_BYTES');
+      return async () =>
+        expect(
+          await machine.json('ottla configs get message.max.bytes --broker 1 --profile audit --json'),
+        ).toMatchObject([{ source: 'default' }]);
+    },
+  },
+  {
     title: 'a secured broker in its own directory',
     listed: [/^broker vault$/],
     async create(machine, port) {

@@ -163,6 +163,18 @@ describe.each(liveReleasesSince('0.6.0'))('instances of %s', { timeout: SLOW_MS 
       }));
   }
 
+  if (isAtLeast('0.8.0')) {
+    test('a running broker that was restarted stays older than another, which remains the default target', () =>
+      onMachine(release, async (machine) => {
+        for (const name of ['older', 'newer'])
+          await machine.run(`ottla start ${name} --create --port ${await freePort()} --topic ${name}`);
+        await machine.run('ottla restart older');
+
+        machine.build = today;
+        expect(await machine.json('ottla status --json')).toMatchObject({ name: 'newer' });
+      }));
+  }
+
   test('a running ephemeral broker is found, and leaves nothing when it stops', () =>
     onMachine(release, async (machine) => {
       await machine.run('ottla serve -d --ephemeral --port 0');
