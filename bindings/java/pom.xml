@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.ottla</groupId>
   <artifactId>ottla</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <name>ottla</name>
   <description>A Kafka broker for tests, with a JUnit extension that also serves Spring Boot</description>
   <licenses>

@@ -13,7 +13,7 @@ import { disconnectError, errorOf } from './errors.ts';
 import { NO_VERSIONS, NodeVersions } from './node-versions.ts';
 
 /** The software name and version that every connection sends (KIP-511). */
-export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.8.0' };
+export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.9.0' };
 
 export function softwareFields({ softwareName }: { readonly softwareName?: string | undefined }): typeof SOFTWARE {
   return { ...SOFTWARE, clientSoftwareName: softwareName ?? SOFTWARE.clientSoftwareName };
