@@ -103,9 +103,8 @@ function faultsOptions(
   allowsControl: boolean,
 ): BrokerServerOptions['faults'] {
   const layout = clusterDirectory ? new ClusterLayout(clusterDirectory, nodeFileSystem) : undefined;
-  const permission = layout && readTestApiPermission(layout);
-  const recordsRequests = allowsControl || permission?.isForAll === true;
-  return { ...faults, recordsRequests, journalPath: layout?.faultRulesPath };
+  const isAllowed = (): boolean => allowsControl || (layout && readTestApiPermission(layout))?.isForAll === true;
+  return { ...faults, allowsControl: isAllowed, journalPath: layout?.faultRulesPath };
 }
 
 /**
@@ -148,6 +147,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       properties,
       ...secured?.options,
       onConfigured: options.dryRun ? secured?.checkDowngrade : undefined,
+      isEphemeral: isFullyEphemeral,
       faults: faultsOptions(options, allowsControl),
       userChanges: secured?.options.userChanges ?? options.userChanges,
       environment: isFullyEphemeral ? { ...environment, fileSystem: ephemeralFileSystem } : environment,

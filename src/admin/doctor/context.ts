@@ -85,6 +85,8 @@ export interface BrokerInternals {
   unwrittenRecords(): Promise<readonly UnwrittenRecords[]>;
   /** The fault injection rules. */
   faults(): readonly FaultState[];
+  /** True when the broker accepts `ottla fault remove` and the other disruptive commands. */
+  allowsControl(): boolean;
   /** The records that a share group has in flight in the partitions that this broker leads. */
   deliveries(groupId: string): readonly PartitionDeliveries[];
 }

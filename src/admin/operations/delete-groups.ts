@@ -3,24 +3,16 @@
 import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
 import { includesOperation } from '../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import { successfulResults } from '../../client/results.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { plural, pluralize } from '../../common/base/text/counts.ts';
-import { formatList, nameText } from '../inspect/format.ts';
+import { nameText } from '../inspect/format.ts';
 import { type DescribedGroup, describeGroups, isGroupTypeMismatch } from '../inspect/groups.ts';
+import { activeGroupError, removeDeadMembers } from './active-groups.ts';
 import { authorizationError, fetchTopics, filterResponsiveIsr } from './cluster-checks.ts';
 import type { DeletionReport } from './delete-topics.ts';
 import { type AdminContext, type ChangePlan, type PlanItem, rejectAllIfInvalid, resourceReport } from './outcome.ts';
 import { executeStep, type ProbeOptions } from './step.ts';
-
-/** The error for a change of a group that has members: they would overwrite its offsets. Undefined for a group without members. */
-export function activeGroupError({ groupId, members }: DescribedGroup): KafkaError | undefined {
-  if (members.length === 0) return undefined;
-  const clients = formatList([...new Set(members.map(({ clientId }) => clientId))], nameText);
-  const problem = `group ${nameText(groupId)} has ${pluralize(members.length, 'member')} (${clients})`;
-  const hint = `Stop ${plural(members.length, 'it', 'them')} first.`;
-  return new KafkaError('NON_EMPTY_GROUP', `${problem}, so nothing was changed. ${hint}`);
-}
 
 /** True for the description of a group that does not exist. Brokers before Kafka 4.0 call such a group dead. */
 export function isMissingGroup(described: DescribedGroup | KafkaError | undefined): boolean {
@@ -74,7 +66,7 @@ export function planCheckedGroupDeletion(
 }
 
 /**
- * Plans the deletion of groups. Throws KafkaError when one is missing or has members.
+ * Plans the deletion of groups. Throws KafkaError when one is missing, or has members that are not dead.
  * @param ifExists true when a missing group counts as done
  */
 export async function planGroupDeletion(
@@ -83,7 +75,7 @@ export async function planGroupDeletion(
   ifExists = false,
 ): Promise<ChangePlan<GroupDeletion, DeletionReport>> {
   const described = await describeGroups(context.client, ids, { includeAuthorizedOperations: ids.length > 1 });
-  const items = Array.from(described, ([name, group]): GroupDeletion => {
+  const itemOf = async (name: string, group: DescribedGroup | KafkaError): Promise<GroupDeletion> => {
     if (isMissingGroup(group)) {
       if (ifExists) return { name, isMissing: true };
       throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${nameText(name)}`);
@@ -97,9 +89,18 @@ export async function planGroupDeletion(
       if (group.errorName === 'GROUP_AUTHORIZATION_FAILED') return denied;
       throw group;
     }
-    const error = activeGroupError(group);
+    const error = await activeGroupError(context, group);
     if (error !== undefined) throw error;
     return includesOperation(group.authorizedOperations ?? -1, 'DELETE') ? { name } : denied;
-  });
-  return planCheckedGroupDeletion(context, items, ifExists);
+  };
+  const items: GroupDeletion[] = [];
+  for (const [name, group] of described) items.push(await itemOf(name, group));
+  const apply = async (): Promise<DeletionReport[]> => {
+    const groups = items.some(({ validationError }) => validationError) ? [] : successfulResults(described).values();
+    const errors = new Map<string, KafkaError | undefined>();
+    for (const group of groups) errors.set(group.groupId, await removeDeadMembers(context, group));
+    const checked = items.map((item) => ({ validationError: errors.get(item.name), ...item }));
+    return planCheckedGroupDeletion(context, checked, ifExists).apply();
+  };
+  return { items, apply };
 }

@@ -3,6 +3,7 @@
 import type { KafkaClient } from '../../client/index.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { hintText, type Message, withMessage } from '../../common/base/text/hint.ts';
+import type { DeadMembersInput, MembersObstacle } from '../../server/broker/operations.ts';
 import { formatList, nameText, subcommandLine } from '../inspect/format.ts';
 import type { InitialMetadata } from '../inspect/unresponsive-brokers.ts';
 
@@ -23,6 +24,8 @@ export interface AdminContext {
   readonly changeTimeoutMs?: number | undefined;
   /** The command line that shows a topic or a group to this user. */
   readonly showCommand?: (kind: ResourceKind, name: string) => string;
+  /** Runs the operation `removeDeadMembers` on a coordinator; resolves with undefined for one that is not ottla's. */
+  readonly removeDeadMembers?: (nodeId: number, input: DeadMembersInput) => Promise<MembersObstacle | null | undefined>;
 }
 
 /** The result for one item of a change, such as a topic, a group or a partition. */

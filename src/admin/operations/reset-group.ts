@@ -6,7 +6,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { formatList, nameText } from '../inspect/format.ts';
 import { describeGroups, listedGroup, withOffsets } from '../inspect/groups.ts';
-import { activeGroupError } from './delete-groups.ts';
+import { activeGroupError, removeDeadMembers } from './active-groups.ts';
 import {
   type AdminContext,
   ChangeFailure,
@@ -46,7 +46,10 @@ async function resetFailure(
     const described = ACTIVE_GROUP_ERRORS.has(result.cause.errorName)
       ? (await describeGroups(context.client, [groupId], { timeoutMs: DESCRIBE_TIMEOUT_MS })).get(groupId)
       : undefined;
-    const active = described === undefined || described instanceof KafkaError ? undefined : activeGroupError(described);
+    const active =
+      described === undefined || described instanceof KafkaError
+        ? undefined
+        : await activeGroupError(context, described);
     if (active !== undefined) return new ChangeFailure('refused', active.message, active);
     return changeFailure(context, 'group', groupId, `no offset of ${group} was set`, result);
   }
@@ -89,12 +92,18 @@ export async function setOffsets(
   return { name: groupId, outcome: failure?.outcome ?? 'done', failure, outcomes };
 }
 
-/** Sets the offsets of a plan, or throws its validation error. */
-export function applyReset(
+/** Removes the group's dead members and sets the offsets of a plan, or throws its validation error. */
+export async function applyReset(
   context: AdminContext,
   { group, moves, validationError }: Pick<ResetPlan, 'group' | 'moves' | 'validationError'>,
 ): Promise<ResetReport> {
   if (validationError !== undefined) throw validationError;
+  const active = await removeDeadMembers(context, group);
+  if (active !== undefined) {
+    const outcomes = new Map(moves.map((move) => [nameOfPartition(move), 'refused' as const]));
+    const failure = new ChangeFailure('refused', active.message, active);
+    return { name: group.groupId, outcome: 'refused', failure, outcomes };
+  }
   const offsets = moves.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
   return setOffsets(context, group.groupId, group.groupType, offsets);
 }

@@ -8,6 +8,7 @@ import { comparePartitions, nameOfPartition, type TopicPartition } from '../../c
 import { formatList, nameText } from '../inspect/format.ts';
 import { describeGroups, type GroupInfo, listedGroup, withOffsets } from '../inspect/groups.ts';
 import type { TopicInfo } from '../inspect/topics.ts';
+import { activeGroupError } from './active-groups.ts';
 import {
   authorizationError,
   fetchTopicsByMajority,
@@ -15,7 +16,7 @@ import {
   requireLeaders,
   requireTopics,
 } from './cluster-checks.ts';
-import { activeGroupError, isMissingGroup } from './delete-groups.ts';
+import { isMissingGroup } from './delete-groups.ts';
 import { type NewOffset, type OffsetsByPartitionName, type ResetTarget, resolveResetOffsets } from './new-offsets.ts';
 import { type AdminContext, PlanError } from './outcome.ts';
 
@@ -188,7 +189,7 @@ export async function planReset(
       ...outOfRangeWarnings(spec, found),
     ],
     validationError:
-      activeGroupError(group) ??
+      (await activeGroupError(context, group)) ??
       (denied === undefined ? undefined : authorizationError('TOPIC_AUTHORIZATION_FAILED', 'Read', `topic ${denied}`)),
   };
 }

@@ -90,7 +90,7 @@ export async function localBrokerHttpTargets(
   client: KafkaClient,
   io: CommandContext,
   isOttla = false,
-): Promise<HttpTarget[]> {
+): Promise<(HttpTarget & { readonly nodeId: number })[]> {
   const { metadata } = client;
   const cached = { clusterId: metadata.clusterId, nodes: [...metadata.brokers.values()] };
   const { clusterId, nodes } = isSnapshotMode(client) && cached.clusterId ? cached : await describeCluster(client);
@@ -103,6 +103,6 @@ export async function localBrokerHttpTargets(
     const address = isPlaintext ? parseHostPort(bootstrapServers) : nodes.find(({ id }) => id === nodeId);
     return address === undefined
       ? []
-      : [{ address, route, clock: io.clock, javaOptions: client.environment.javaOptions }];
+      : [{ nodeId, address, route, clock: io.clock, javaOptions: client.environment.javaOptions }];
   });
 }

@@ -19,6 +19,7 @@ import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.t
 import type { NodeContext } from './config/node-context.ts';
 import { authenticationCheckFor, brokerView, httpGateway } from './facades.ts';
 import { FaultInjector, type FaultInjectorOptions } from './faults/fault-injector.ts';
+import { removeDeadMembersAtShutdown } from './groups/dead-members.ts';
 import { ALL_HANDLERS } from './handlers/all-handlers.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { controlledShutdown } from './kraft/controlled-shutdown.ts';
@@ -57,6 +58,8 @@ export interface BrokerServerOptions {
   readonly environment?: Partial<BrokerEnvironment>;
   /** True to respond to ZooKeeper's four-letter health checks. */
   readonly servesFourLetterCommands?: boolean | undefined;
+  /** True when the data is deleted after the shutdown. */
+  readonly isEphemeral?: boolean | undefined;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];
   readonly faults?: FaultInjectorOptions | undefined;
@@ -319,6 +322,8 @@ export class BrokerServer {
   async #close(): Promise<void> {
     this.#state.markClosed();
     this.#faults.close();
+    if (this.#options.isEphemeral !== true && !this.#state.hasFailed)
+      await removeDeadMembersAtShutdown(this.#context.clock, this.#components.groups.coordinator);
     this.#components.listeners.stopAccepting('broker');
     this.#components.raft.prepareClose();
     if (this.config.boolean('controlled.shutdown.enable') && !this.#state.hasFailed) {

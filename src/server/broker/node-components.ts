@@ -208,8 +208,11 @@ function buildFeatures(
   const persister = persisterOf(shareState);
   const endOffsets = createEndOffsetsFetcher(brokers.open('share-lag'));
   const leniencyTracker = new LeniencyTracker({ image, replicaManager, problems: listeners.problems });
-  const onMemberRemoved = leniencyTracker.onMemberRemoved.bind(leniencyTracker);
-  const groups = new Groups(context, { coordinators, persister, endOffsets, listeners, onMemberRemoved });
+  const removalListener = {
+    onRemoved: leniencyTracker.onMemberRemoved.bind(leniencyTracker),
+    onAlive: leniencyTracker.onRemovedMemberAlive.bind(leniencyTracker),
+  };
+  const groups = new Groups(context, { coordinators, persister, endOffsets, listeners, removalListener });
   const deliveryOptions = {
     recentTraffic: replicaManager.recentTraffic,
     buffers: listeners.memory.buffers,

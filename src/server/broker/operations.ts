@@ -17,6 +17,7 @@ import {
   type StaleMembersInput,
   type SuspectMembers,
 } from './force/stale-members.ts';
+import { type DeadMembersInput, type MembersObstacle, removeDeadMembers } from './groups/dead-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeComponents } from './node-components.ts';
 import { type StateView, viewState } from './state-view.ts';
@@ -24,6 +25,7 @@ import { type StateView, viewState } from './state-view.ts';
 export type * from './diagnostics/consumption-view.ts';
 export type { CleanedPartition, LogStartOffsetUpdate, PartitionView, TopicView } from './force/log-operations.ts';
 export type { SuspectMembers } from './force/stale-members.ts';
+export type { DeadMembersInput, MembersObstacle } from './groups/dead-members.ts';
 export type * from './state-view.ts';
 
 import { runStepsAsync } from '../../common/base/async/steps.ts';
@@ -55,6 +57,8 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   findSuspectMembers(input: GroupMemberIds & { readonly probeWindowMs: number }): SuspectMembers | undefined;
   /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
   markMembersPolled(input: GroupMemberIds): void;
+  /** Empties a group whose members are all dead. Resolves with null then. Must be sent to the coordinator. */
+  removeDeadMembers(input: DeadMembersInput): Promise<MembersObstacle | null>;
   /** The client problems since {@link resetTestState}, newest last; `sentence` is the message. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
@@ -88,6 +92,7 @@ export function brokerOperations(
     markMembersStale: (input) => staleMembers.track(input),
     findSuspectMembers: (input) => staleMembers.findSuspects(input),
     markMembersPolled: (input) => staleMembers.markPolled(input),
+    removeDeadMembers: (input) => removeDeadMembers(clock, components.groups.coordinator, input),
     resetTestState(rules = []) {
       staleMembers.restoredAtMs = clock.nowMs();
       faults.clear();

@@ -6,20 +6,22 @@ import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { TimerSlot } from '../coordinator-common/timer-slot.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { completeJoinIfAllJoined } from './classic/rebalance.ts';
+import { newClassicGroupRecord } from './classic/stored-group.ts';
 import { type AnyGroup, expireSession, findGroup, identityOf } from './forced.ts';
 import type { MemberConnection } from './group-history.ts';
+import { MemberConnections, type MemberRequest, type MemberSource, type TrackedMember } from './member-connections.ts';
 import { groupSettingsOf } from './modern/settings.ts';
 import type { ShardContext } from './shard-context.ts';
 
-/**
- * The grace periods for Kafka's default session; they shrink with a shorter one. After a reconnect, librdkafka fetches
- * again within 1.1 s, and clients send their next heartbeat within 3 s.
- */
-const GRACE_MS = 1200;
-const FETCHING_GRACE_MS = 3200;
-const DEFAULT_SESSION_MS = 45_000;
-const MIN_GRACE_MS = 500;
-const CHECK_INTERVAL_MS = 100;
+/** The time in which a running client connects again. librdkafka needs up to 1.1 s. */
+export const RECONNECT_MS = 1200;
+/** The default `heartbeat.interval.ms` of all clients. */
+const CLASSIC_HEARTBEAT_MS = 3000;
+/** An idle kafkajs sends its heartbeat only after a fetch, which waits this long. */
+const FETCH_WAIT_MS = 5000;
+export const TICK_MS = 100;
+/** How many removed members of a shard are remembered, to recognize one that is alive. */
+const MAX_REMOVED_MEMBERS = 1000;
 const REBALANCING_STATES: ReadonlySet<string> = new Set([
   'PreparingRebalance',
   'CompletingRebalance',
@@ -34,162 +36,267 @@ export interface RemovedMember {
 }
 
 export interface DisconnectedMembersOptions {
-  /** True when an open connection with the same client id and address fetches. It may belong to another process. */
-  isFetching(connection: MemberConnection): boolean;
+  /**
+   * True when an open connection with the client id and address of this closed one is older than its end, or fetches.
+   * It may belong to another process.
+   */
+  isClientConnected(closed: MemberConnection): boolean;
+  /** Called when a join has removed a member. */
   onRemoved(member: RemovedMember): void;
+  /** Called when a removed member sends a request. */
+  onAlive(member: RemovedMember): void;
 }
 
-interface MemberRequest {
-  readonly groupId: string;
-  readonly memberId: string;
+/**
+ * `dead`: its grace period is over. `in-grace`: it may still come back. `in-session`: it has no connection, but keeps
+ * its session, as a static member does.
+ */
+export type MemberLiveness = 'connected' | 'in-grace' | 'dead' | 'in-session';
+
+/** `resumed`: the first heartbeat after a reconnect. `reconnected`: any later one. */
+export type HeartbeatKind = 'regular' | 'resumed' | 'reconnected';
+
+interface Disconnect {
+  readonly member: TrackedMember;
+  /** Counted in ticks, so the grace period stretches while the broker is too busy to serve a reconnect. */
+  elapsedMs: number;
+  /** True when a rebalance waits for the member. */
+  isAwaited: boolean;
+  /** True when a new member with its client id and address has joined, as after a restart of the application. */
+  hasSuccessor: boolean;
 }
 
-interface TrackedGroup {
-  /** By member id: the connections that were open at its last request. Some clients use several. */
-  readonly connections: Map<string, readonly MemberConnection[]>;
-  readonly checkTimer: TimerSlot;
-  /** The last monotonic time at which a member was joining or waiting for others. A later disconnect delays nobody. */
-  lastWaitMs: number;
-  /** The monotonic end of the broker's last pause during a wait. No member could come back before it. */
-  resumedMs: number;
+interface GroupDisconnects {
+  /** By member id. */
+  readonly disconnects: Map<string, Disconnect>;
+  readonly timer: TimerSlot;
 }
 
-function hasMember(group: AnyGroup | undefined, memberId: string): boolean {
-  return group?.members.has(memberId) || (group instanceof ClassicGroup && group.pendingMembers.has(memberId));
-}
-
-/** Undefined for a static member, which is expected to disconnect and return. */
+/** Undefined for a static member, which is expected to disconnect and return. 0 for a pending member. */
 function dynamicSessionTimeoutMs(ctx: ShardContext, group: AnyGroup, memberId: string): number | undefined {
   const member = group.members.get(memberId);
-  if (member === undefined || identityOf(member).groupInstanceId !== null) return undefined;
+  if (member === undefined) return 0;
+  if (identityOf(member).groupInstanceId !== null) return undefined;
   if (group instanceof ClassicGroup) return group.members.get(memberId)?.sessionTimeoutMs;
   const classicMetadata = 'classicMemberMetadata' in member ? member.classicMemberMetadata : null;
   return (classicMetadata ?? groupSettingsOf(ctx, group)).sessionTimeoutMs;
 }
 
-/** Tracks the connections of one shard's members. It checks a group only from a join until the end of that rebalance. */
+function keyOf({ groupId, memberId }: MemberRequest): string {
+  return JSON.stringify([groupId, memberId]);
+}
+
+/** Decides when a disconnected member of a shard counts as dead, and removes it. */
 export class DisconnectedMembers {
   readonly #ctx: ShardContext;
   readonly #options: DisconnectedMembersOptions;
-  readonly #groups = new Map<string, TrackedGroup>();
+  readonly #connections: MemberConnections;
+  readonly #groups = new Map<string, GroupDisconnects>();
+  readonly #removedMembers = new Map<string, RemovedMember>();
+  /** The groups in which a removed member was alive. All their members keep their sessions. */
+  readonly #exemptGroupIds = new Set<string>();
 
   constructor(ctx: ShardContext, options: DisconnectedMembersOptions) {
     this.#ctx = ctx;
     this.#options = options;
+    this.#connections = new MemberConnections(ctx, (member) => this.#onDisconnected(member));
   }
 
   /** Call it before the join is handled: a dead member's protocols, or its place in a full group, could get it rejected. */
-  onJoin(request: MemberRequest, connection: MemberConnection | undefined): void {
-    this.onRequest(request, connection);
-    const tracked = this.#trackedGroup(request.groupId);
-    const nowMs = this.#ctx.clock.monotonicMs();
-    // A check for each of many joins would take quadratic time.
-    const isCheckDue = nowMs - tracked.lastWaitMs >= CHECK_INTERVAL_MS;
-    tracked.lastWaitMs = nowMs;
-    if (isCheckDue) this.#removeDisconnected(request.groupId, tracked);
-    if (!tracked.checkTimer.isSet) this.#scheduleCheck(request.groupId, tracked);
-    if (request.memberId !== '') this.track(request, connection);
+  onJoin(request: MemberRequest, source: MemberSource): void {
+    const { groupId, memberId } = request;
+    const isNew = !this.#connections.isMember(request);
+    const member = this.onRequest(request, source);
+    if (member !== undefined) member.lastHeartbeatMs = undefined;
+    const { clientId, remoteAddress } = source.connection ?? {};
+    let isChanged = false;
+    for (const disconnect of this.#groups.get(groupId)?.disconnects.values() ?? []) {
+      const { connection } = disconnect.member;
+      const isSuccessor = isNew && connection.clientId === clientId && connection.remoteAddress === remoteAddress;
+      isChanged ||= !disconnect.isAwaited || (isSuccessor && !disconnect.hasSuccessor);
+      disconnect.isAwaited = true;
+      disconnect.hasSuccessor ||= isSuccessor;
+    }
+    // Otherwise the timer checks them. A check for each of many joins would take too long.
+    if (isChanged || this.#groups.get(groupId)?.timer.isSet === false) this.#removeAwaited(groupId);
+    if (memberId !== '') this.track(request, source);
   }
 
-  /** For the heartbeats of consumer, share and streams groups, whose members join with epoch 0. */
-  onHeartbeat(
-    request: MemberRequest & { readonly memberEpoch: number },
-    connection: MemberConnection | undefined,
-  ): void {
-    if (request.memberEpoch === 0) this.onJoin(request, connection);
-    else this.onRequest(request, connection);
+  /** For the heartbeats of all group types. Members of consumer, share and streams groups join with epoch 0. */
+  onHeartbeat(request: MemberRequest & { readonly memberEpoch?: number }, source: MemberSource): HeartbeatKind {
+    if (request.memberEpoch === 0) this.onJoin(request, source);
+    else this.onRequest(request, source);
+    const member = this.#connections.get(request);
+    if (member === undefined) return 'regular';
+    const nowMs = this.#ctx.clock.monotonicMs();
+    const isResumed = member.disconnectCountAtHeartbeat < member.disconnectCount;
+    if (member.lastHeartbeatMs !== undefined) member.heartbeatGapMs = nowMs - member.lastHeartbeatMs;
+    member.lastHeartbeatMs = nowMs;
+    member.disconnectCountAtHeartbeat = member.disconnectCount;
+    return isResumed ? 'resumed' : member.disconnectCount > 0 ? 'reconnected' : 'regular';
   }
 
   /** Any request of a member shows that it is alive, even one with a stale generation. */
-  onRequest(request: MemberRequest, connection: MemberConnection | undefined): void {
-    if (hasMember(this.#group(request.groupId), request.memberId)) this.track(request, connection);
+  onRequest(request: MemberRequest, source: MemberSource): TrackedMember | undefined {
+    if (!this.#connections.isMember(request)) {
+      this.onFormerMemberRequest(request);
+      return undefined;
+    }
+    this.track(request, source);
+    return this.#connections.get(request);
+  }
+
+  /** For a request that need not come on a member's own connection. It only exposes a removal of a live member. */
+  onFormerMemberRequest(request: MemberRequest): void {
+    if (this.#removedMembers.size === 0) return;
+    const removed = this.#removedMembers.get(keyOf(request));
+    if (removed === undefined) return;
+    this.#removedMembers.delete(keyOf(request));
+    this.#exemptGroupIds.add(request.groupId);
+    const text = 'was alive, and had only lost its connection; disconnected members now keep their sessions';
+    this.#ctx.events.add(request.groupId, 'other', text, { memberId: request.memberId });
+    this.#options.onAlive(removed);
   }
 
   /** Adds a connection of a member, which need not be in the group yet. */
-  track({ groupId, memberId }: MemberRequest, connection: MemberConnection | undefined): void {
-    const { connections } = this.#trackedGroup(groupId);
-    const known = connections.get(memberId) ?? [];
-    if (connection === undefined || (known.length === 1 && known[0] === connection)) return;
-    const others = known.filter((other) => other !== connection && other.closedMs === undefined);
-    connections.set(memberId, [connection, ...others]);
+  track(request: MemberRequest, source: MemberSource): void {
+    this.#groups.get(request.groupId)?.disconnects.delete(request.memberId);
+    this.#connections.track(request, source);
   }
 
-  /** Forgets the connections of former members. */
+  /** The liveness of a member, as a restart of its application would see it. */
+  livenessOf(request: MemberRequest): MemberLiveness {
+    if (this.#connections.get(request)?.openConnections.size) return 'connected';
+    const disconnect = this.#groups.get(request.groupId)?.disconnects.get(request.memberId);
+    if (disconnect === undefined || !this.#isRemovable(request)) return 'in-session';
+    return this.#isGraceOver(disconnect, true) ? 'dead' : 'in-grace';
+  }
+
+  /** The groups that have a disconnected member. */
+  get groupIds(): string[] {
+    return [...this.#groups.keys()];
+  }
+
+  /** The disconnected members of a group that have this liveness. */
+  membersIn(groupId: string, liveness: MemberLiveness): TrackedMember[] {
+    const disconnects = [...(this.#groups.get(groupId)?.disconnects.values() ?? [])];
+    return disconnects.map(({ member }) => member).filter((member) => this.livenessOf(member) === liveness);
+  }
+
+  /** Removes the dead members of a group without a join. `cause` completes the logged reason. */
+  removeDead(groupId: string, cause: string): void {
+    for (const member of this.membersIn(groupId, 'dead')) this.#remove(member, cause);
+  }
+
+  /**
+   * Removes the dead members of a group before this coordinator stops. A classic group is stored again only after a
+   * rebalance, which its other members may not complete. So it is first stored with sessions that end once it is loaded.
+   */
+  removeDeadBeforeShutdown(groupId: string): void {
+    const dead = this.membersIn(groupId, 'dead');
+    const group = dead.length > 0 ? findGroup(this.#ctx, groupId) : undefined;
+    if (group instanceof ClassicGroup && group.state === 'Stable') {
+      const expiredIds = new Set(dead.map(({ memberId }) => memberId));
+      this.#ctx.write({ records: [newClassicGroupRecord(group, undefined, expiredIds)], applyRecords: false });
+    }
+    this.removeDead(groupId, 'the broker stops');
+  }
+
+  onGroupDeleted(groupId: string): void {
+    this.#exemptGroupIds.delete(groupId);
+  }
+
+  /** Forgets former members and groups. */
   prune(): void {
-    for (const [groupId, tracked] of this.#groups) this.#prune(groupId, tracked);
+    this.#connections.prune();
+    for (const groupId of this.#groups.keys()) this.#prune(groupId);
+    for (const groupId of this.#exemptGroupIds) if (!this.#ctx.groups.has(groupId)) this.onGroupDeleted(groupId);
   }
 
   close(): void {
-    for (const { checkTimer } of this.#groups.values()) checkTimer.cancel();
+    this.#connections.close();
+    for (const { timer } of this.#groups.values()) timer.cancel();
   }
 
-  #group(groupId: string): AnyGroup | undefined {
-    return this.#ctx.groups.has(groupId) ? findGroup(this.#ctx, groupId) : undefined;
-  }
-
-  #trackedGroup(groupId: string): TrackedGroup {
-    return getOrInsert(this.#groups, groupId, () => ({
-      connections: new Map(),
-      checkTimer: new TimerSlot(),
-      lastWaitMs: 0,
-      resumedMs: 0,
+  #onDisconnected(member: TrackedMember): void {
+    if (!this.#isRemovable(member)) return;
+    const { groupId, memberId } = member;
+    const { disconnects, timer } = getOrInsert(this.#groups, groupId, () => ({
+      disconnects: new Map(),
+      timer: new TimerSlot(),
     }));
-  }
-
-  #prune(groupId: string, { connections, checkTimer }: TrackedGroup): void {
-    const group = this.#group(groupId);
-    for (const memberId of connections.keys()) if (!hasMember(group, memberId)) connections.delete(memberId);
-    if (connections.size === 0 && !checkTimer.isSet) this.#groups.delete(groupId);
-  }
-
-  #scheduleCheck(groupId: string, tracked: TrackedGroup): void {
-    const { clock, timers } = this.#ctx;
-    const dueMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
-    const check = (): void => {
-      const nowMs = clock.monotonicMs();
-      const hasSeveralMembers = tracked.connections.size > 1;
-      if (hasSeveralMembers && nowMs - dueMs >= MIN_GRACE_MS) tracked.resumedMs = nowMs;
-      const isWaiting = hasSeveralMembers && REBALANCING_STATES.has(this.#group(groupId)?.state ?? '');
-      if (isWaiting) tracked.lastWaitMs = nowMs;
+    const isAwaited = REBALANCING_STATES.has(findGroup(this.#ctx, groupId).state);
+    // A running timer is about to count a tick that the member has not had.
+    disconnects.set(memberId, { member, elapsedMs: timer.isSet ? -TICK_MS : 0, isAwaited, hasSuccessor: false });
+    const tick = (): void => {
+      for (const disconnect of disconnects.values()) disconnect.elapsedMs += TICK_MS;
       // Without a connected member, nobody gains from a removal.
-      const isAnyConnected = [...tracked.connections.values()].flat().some(({ closedMs }) => closedMs === undefined);
-      const isAnyInGrace = isAnyConnected && this.#removeDisconnected(groupId, tracked);
-      if (isAnyInGrace || isWaiting) this.#scheduleCheck(groupId, tracked);
-      this.#prune(groupId, tracked);
+      if (this.#connections.hasConnectedMember(groupId)) this.#removeAwaited(groupId);
+      else this.#prune(groupId);
+      if ([...disconnects.values()].some(({ member, elapsedMs }) => elapsedMs < this.#graceMs(member, FETCH_WAIT_MS)))
+        timer.set(this.#ctx.timers, TICK_MS, tick);
     };
-    tracked.checkTimer.set(timers, CHECK_INTERVAL_MS, check);
+    if (!timer.isSet) timer.set(this.#ctx.timers, TICK_MS, tick);
   }
 
-  /** Returns true when a member is still in its grace period. */
-  #removeDisconnected(groupId: string, tracked: TrackedGroup): boolean {
-    let isAnyInGrace = false;
-    for (const [memberId, connections] of tracked.connections) {
-      const [connection] = connections;
-      const disconnectedMs = connections.reduce((lastMs, each) => Math.max(lastMs, each.closedByPeerMs ?? Infinity), 0);
-      if (connection === undefined || disconnectedMs > tracked.lastWaitMs) continue;
-      const awayMs = this.#ctx.clock.monotonicMs() - Math.max(disconnectedMs, tracked.resumedMs);
-      if (awayMs >= MIN_GRACE_MS && this.#tryRemove({ groupId, memberId }, connection, awayMs))
-        tracked.connections.delete(memberId);
-      else isAnyInGrace = true;
+  #prune(groupId: string): void {
+    const { disconnects, timer } = this.#groups.get(groupId) ?? {};
+    for (const [memberId, { member }] of disconnects ?? [])
+      if (!this.#isRemovable(member)) disconnects?.delete(memberId);
+    if (disconnects?.size !== 0) return;
+    timer?.cancel();
+    this.#groups.delete(groupId);
+  }
+
+  /** The time in which a running member reconnects, and sends its next heartbeat. */
+  #graceMs({ groupId, heartbeatGapMs }: TrackedMember, minIntervalMs: number): number {
+    const group = findGroup(this.#ctx, groupId);
+    const intervalMs = group instanceof ClassicGroup ? 0 : groupSettingsOf(this.#ctx, group).heartbeatIntervalMs;
+    return RECONNECT_MS + Math.max(minIntervalMs, intervalMs, heartbeatGapMs);
+  }
+
+  /** @param hasEnded true when the application seems to have ended: its successor joins, or the user acts as if it had */
+  #isGraceOver({ member, elapsedMs }: Disconnect, hasEnded: boolean): boolean {
+    if (elapsedMs < (hasEnded ? RECONNECT_MS : this.#graceMs(member, CLASSIC_HEARTBEAT_MS))) return false;
+    return elapsedMs >= this.#graceMs(member, FETCH_WAIT_MS) || !this.#options.isClientConnected(member.connection);
+  }
+
+  #isRemovable(request: MemberRequest): boolean {
+    const { groupId, memberId } = request;
+    return (
+      !this.#exemptGroupIds.has(groupId) &&
+      this.#connections.isMember(request) &&
+      dynamicSessionTimeoutMs(this.#ctx, findGroup(this.#ctx, groupId), memberId) !== undefined
+    );
+  }
+
+  #removeAwaited(groupId: string): void {
+    for (const disconnect of this.#groups.get(groupId)?.disconnects.values() ?? []) {
+      const { member, isAwaited, hasSuccessor } = disconnect;
+      if (!isAwaited || !this.#isRemovable(member) || !this.#isGraceOver(disconnect, hasSuccessor)) continue;
+      const removed = this.#remove(member, 'another member joins');
+      if (removed !== undefined) this.#options.onRemoved(removed);
     }
-    return isAnyInGrace;
+    this.#prune(groupId);
   }
 
-  /** Returns false when the member gets more time. */
-  #tryRemove({ groupId, memberId }: MemberRequest, connection: MemberConnection, awayMs: number): boolean {
+  /** Returns undefined for a pending member, which loses nothing. */
+  #remove(member: TrackedMember, cause: string): RemovedMember | undefined {
     const ctx = this.#ctx;
+    const { groupId, memberId, connection } = member;
+    this.#groups.get(groupId)?.disconnects.delete(memberId);
     // The removal of another member may have converted the group.
-    const group = this.#group(groupId);
+    const group = findGroup(ctx, groupId);
     if (group instanceof ClassicGroup && group.pendingMembers.has(memberId)) {
       group.removePending(memberId);
       ctx.write(completeJoinIfAllJoined(ctx, group));
+      return undefined;
     }
-    const sessionTimeoutMs = group && dynamicSessionTimeoutMs(ctx, group, memberId);
-    if (group === undefined || sessionTimeoutMs === undefined) return true;
-    const graceMs = this.#options.isFetching(connection) ? FETCHING_GRACE_MS : GRACE_MS;
-    if (awayMs < graceMs * Math.min(1, sessionTimeoutMs / DEFAULT_SESSION_MS)) return false;
-    expireSession(ctx, group, memberId, 'it disconnected without leaving, and another member joins');
-    this.#options.onRemoved({ groupId, connection, sessionTimeoutMs });
-    return true;
+    const removed = { groupId, connection, sessionTimeoutMs: dynamicSessionTimeoutMs(ctx, group, memberId) ?? 0 };
+    expireSession(ctx, group, memberId, `it disconnected without leaving, and ${cause}`);
+    const [oldestKey = ''] = this.#removedMembers.keys();
+    if (this.#removedMembers.size >= MAX_REMOVED_MEMBERS) this.#removedMembers.delete(oldestKey);
+    this.#removedMembers.set(keyOf(member), removed);
+    return removed;
   }
 }

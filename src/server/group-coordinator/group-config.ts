@@ -60,9 +60,10 @@ export interface GroupCoordinatorConfig {
   readonly splitsLargeCommits: boolean;
   /** True to give members of share groups their partitions sooner than Kafka does (the leniency `share-assignment`). */
   readonly expeditesShareAssignments: boolean;
-  /** True to shorten these intervals in small consumer groups (the leniency `consumer-assignment`). */
-  readonly expeditesConsumerHeartbeats: boolean;
+  /** True to assign small consumer groups at once (the leniency `consumer-assignment`). */
   readonly expeditesConsumerAssignments: boolean;
+  /** True when consumer groups have the heartbeat interval of a test broker (the leniency `quick-groups`). */
+  readonly hasQuickHeartbeats: boolean;
   /** True when patterns are resolved again as soon as there is a new topic. Kafka waits for 10 s after the last search. */
   readonly resolvesRegexesEagerly: boolean;
   /** group.share.initialize.retry.interval.ms: the time after which a pending state initialisation is retried. */

@@ -160,7 +160,7 @@ export class GroupCoordinator {
       return;
     }
     this.runtime.runForKey(request.groupId, send, errorResponse, (shard, respond) => {
-      shard.disconnectedMembers?.onJoin(request, context.connection);
+      shard.disconnectedMembers?.onJoin(request, context);
       joinGroup(shard, request, context, respond);
     });
   }
@@ -180,7 +180,7 @@ export class GroupCoordinator {
     if (validationError !== undefined) reply({ errorCode: validationError });
     else
       this.runtime.runForKey(request.groupId, reply, errorResponse, (shard, respond) => {
-        shard.disconnectedMembers?.onRequest(request, context.connection);
+        shard.disconnectedMembers?.onRequest(request, context);
         syncGroup(shard, request, respond);
       });
   }
@@ -199,7 +199,7 @@ export class GroupCoordinator {
     const errorUnlessLoading = (errorCode: number) =>
       errorResponse(errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : errorCode);
     this.runtime.runForKey(request.groupId, reply, errorUnlessLoading, (shard, respond) => {
-      shard.disconnectedMembers?.onRequest(request, context.connection);
+      shard.disconnectedMembers?.onHeartbeat(request, context);
       respond({ errorCode: heartbeat(shard, request) });
     });
   }
@@ -217,9 +217,10 @@ export class GroupCoordinator {
     if (validationError !== undefined) send({ errorCode: validationError });
     else {
       const { groupId } = request;
-      this.runtime.runForKey(groupId, send, errorResponse, (shard, respond) =>
-        leaveGroup(shard, groupId, members, respond),
-      );
+      this.runtime.runForKey(groupId, send, errorResponse, (shard, respond) => {
+        for (const { memberId } of members) shard.disconnectedMembers?.onFormerMemberRequest({ groupId, memberId });
+        leaveGroup(shard, groupId, members, respond);
+      });
     }
   }
 
@@ -230,7 +231,6 @@ export class GroupCoordinator {
   ): void {
     this.runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
       validateHeartbeat(request, context.apiVersion, shard.config.consumerAssignors);
-      shard.disconnectedMembers?.onHeartbeat(request, context.connection);
       consumerGroupHeartbeat(shard, request, context, respond);
     });
   }
@@ -276,7 +276,7 @@ export class GroupCoordinator {
       connection,
     };
     this.runtime.runForKey(groupId, reply, fail, (shard, respond) => {
-      shard.disconnectedMembers?.onRequest(request, connection);
+      shard.disconnectedMembers?.onRequest(request, context);
       const { records, topics: results } = commitOffsets(shard, commit, apiVersion);
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {

@@ -19,8 +19,8 @@ export interface MemberConnection {
   readonly remoteAddress: string;
   readonly connectedMs: number;
   readonly closedMs?: number | undefined;
-  /** The monotonic time at which the client closed it of its own accord. */
-  readonly closedByPeerMs?: number | undefined;
+  /** True when the client has closed it of its own accord. */
+  readonly isClosedByPeer?: boolean | undefined;
 }
 
 /** Brokers before release 0.6.0 do not report the time of an assignment. */

@@ -49,6 +49,7 @@ export function deleteGroups(
     }
     for (const record of offsetTombstones(ctx, groupId)) records.push(record);
     records.push(...group.tombstones());
+    ctx.disconnectedMembers?.onGroupDeleted(groupId);
     return { groupId, errorCode: ErrorCode.NONE };
   });
   return { records, results };

@@ -17,6 +17,8 @@ export interface GroupRequestContext {
   /** The client's address in the form that group descriptions show: `/127.0.0.1`. */
   readonly clientHost: string;
   readonly connection?: MemberConnection;
+  /** `onClose` calls `run` once when that connection closes, unless the returned function was called before. */
+  readonly channel?: { isConnected(): boolean; onClose(run: () => void): () => void };
   readonly access: GroupAccess;
 }
 

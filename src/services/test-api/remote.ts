@@ -24,13 +24,17 @@ const DOCTOR_TIMEOUT_MS = 10_000;
 /** Short, because a group's status can be computed without the diagnostics of a paused broker. */
 const DIAGNOSTICS_TIMEOUT_MS = 2000;
 
-/** The `guarded` operations disrupt clients or expose secrets, and need `--allow-control`. The `open` ones only read. */
-export const OPERATIONS: Readonly<Record<BrokerOperationName, 'open' | 'guarded'>> = {
+/**
+ * The `guarded` operations disrupt clients or expose secrets, and need `--allow-control`. The `open` ones only read,
+ * and a `harmless` one does only what any client can cause.
+ */
+export const OPERATIONS: Readonly<Record<BrokerOperationName, 'open' | 'harmless' | 'guarded'>> = {
   diagnostics: 'open',
   clientProblems: 'open',
   faults: 'open',
   awaitFault: 'open',
   requests: 'open',
+  removeDeadMembers: 'harmless',
   addFault: 'guarded',
   failRequests: 'guarded',
   removeFaults: 'guarded',
@@ -123,9 +127,10 @@ export async function sendOperation(
 /** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
 export function remoteBroker(id: number, resolveEndpoint: () => Promise<HttpTarget>, key = ''): BrokerHandle {
   const send = async (operation: BrokerOperationName, input: unknown): Promise<unknown> => {
-    const timeoutMs = operation === 'diagnostics' ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
+    const isQuery = operation === 'diagnostics' || (input as { isDryRun?: boolean } | undefined)?.isDryRun === true;
+    const timeoutMs = isQuery ? DIAGNOSTICS_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
     const endpoint = { name: `broker ${id}`, target: await resolveEndpoint(), key, timeoutMs };
-    const isReadOnly = OPERATIONS[operation] === 'open';
+    const isReadOnly = isQuery || OPERATIONS[operation] === 'open';
     const output = await sendOperation(endpoint, wireNameOf(operation), toWire(operation, 'input', input), isReadOnly);
     return fromWire(operation, 'output', output);
   };

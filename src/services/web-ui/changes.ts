@@ -13,6 +13,7 @@ import {
 import type { KafkaClient } from '../../client/index.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { HttpError, type HttpResult } from '../../http/route.ts';
+import { remoteBroker } from '../test-api/remote.ts';
 import type { ErrorResponse } from './api.ts';
 import type { WebUiContext } from './context.ts';
 
@@ -50,12 +51,24 @@ export function singleItemResult(
   return { outcome: 'done', delay: propagationError?.message };
 }
 
+/** The context of an admin operation. Inside a broker, dead members do not block a change of their group. */
+export function adminContextOf({ broker, localBroker, httpTargetOf }: WebUiContext, client: KafkaClient): AdminContext {
+  return {
+    client,
+    async removeDeadMembers(nodeId, input) {
+      if (nodeId === broker?.node.nodeId) return localBroker?.operations.removeDeadMembers(input);
+      const target = broker && httpTargetOf(nodeId);
+      return target && remoteBroker(nodeId, async () => target).operations.removeDeadMembers(input);
+    },
+  };
+}
+
 /**
  * Runs a change or its preview, and responds with the result. An error response says whether something may have
  * changed.
  */
 export async function runAdminChange(
-  { commandPrefix }: WebUiContext,
+  context: WebUiContext,
   clientPromise: Promise<KafkaClient>,
   operation: (context: AdminContext) => Promise<unknown>,
 ): Promise<HttpResult> {
@@ -63,8 +76,9 @@ export async function runAdminChange(
   try {
     client = await clientPromise;
     const showCommand: AdminContext['showCommand'] = (kind, name) =>
-      subcommandLine(commandPrefix, kind, 'describe', name);
-    return { json: await operation({ client, initialMetadata: await readInitialMetadata(client), showCommand }) };
+      subcommandLine(context.commandPrefix, kind, 'describe', name);
+    const initialMetadata = await readInitialMetadata(client);
+    return { json: await operation({ ...adminContextOf(context, client), initialMetadata, showCommand }) };
   } catch (error) {
     if (error instanceof HttpError) return { status: error.status, json: { error: error.message, outcome: 'refused' } };
     if (!(error instanceof KafkaError) || client === undefined) throw error;

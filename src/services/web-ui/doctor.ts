@@ -8,6 +8,7 @@ import { CLUSTER_NAME } from '../../common/protocol/acls.ts';
 import { operationBit } from '../../common/security/acls/authorizer.ts';
 import { getJson } from '../../http/client.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../../server/broker/broker-view.ts';
+import { permissionOf } from '../test-api/http/context.ts';
 import type { Diagnosis } from './api.ts';
 import { nodeProcessStatus } from './cluster/process-status.ts';
 import type { RouteFactory, WebUiContext } from './context.ts';
@@ -193,6 +194,7 @@ function brokerInternals(
     storageCorruption: broker.storageCorruption,
     unwrittenRecords: broker.unwrittenRecords,
     faults: () => context.localBroker?.operations.faults() ?? [],
+    allowsControl: () => permissionOf(context).isForAll,
     deliveries: broker.shareDeliveries,
   };
 }

@@ -72,7 +72,7 @@ test('a member joins, is described, and is still a member after a restart', asyn
   const connection = await connect(broker);
   await findCoordinator(connection);
   const joined = await heartbeat(connection, 0);
-  expect(joined).toMatchObject({ errorCode: 0, memberId: 'a', memberEpoch: 2, heartbeatIntervalMs: 500 });
+  expect(joined).toMatchObject({ errorCode: 0, memberId: 'a', memberEpoch: 2, heartbeatIntervalMs: 5000 });
   expect(joined.assignment?.topicPartitions).toMatchObject([{ partitions: [0] }]);
   const before = await describe(connection, true);
   expect(before).toMatchObject([

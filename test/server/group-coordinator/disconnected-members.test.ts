@@ -1,81 +1,8 @@
 /** Goal: a joining member does not wait for one that has closed its connections, and no other member loses its session. */
 import { describe, expect, test } from 'vitest';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
-import { findGroup } from '../../../src/server/group-coordinator/forced.ts';
-import { GroupHarness } from './harness.ts';
-import { joinRequest, joinWithId, ROUND_ROBIN, stateOf, syncAll } from './members.ts';
-import { thread } from './streams/harness.ts';
-
-const groupId = 'group';
-const SESSION = { sessionTimeoutMs: 45_000 };
-
-class Harness extends GroupHarness {
-  constructor() {
-    super({ groupInitialRebalanceDelayMs: 0 });
-    this.load();
-  }
-
-  /** Later requests use this new connection. Returns the function that closes it. */
-  connect() {
-    const connection = { clientId: 'client', remoteAddress: '127.0.0.1', connectedMs: this.clock.nowMs() };
-    this.connection = connection;
-    return (closer = 'client') => {
-      const closedMs = this.clock.nowMs();
-      Object.assign(connection, { closedMs }, closer === 'client' && { closedByPeerMs: closedMs });
-    };
-  }
-
-  has(memberId: string) {
-    return findGroup(this.coordinator.runtime.stateFor(groupId), groupId).members.has(memberId);
-  }
-}
-
-/** Each joins, and returns the member id and a function that sends a heartbeat. */
-const PROTOCOLS = {
-  classic(harness: Harness, _name: string, groupInstanceId: string | null = null) {
-    const joined = groupInstanceId
-      ? harness.join(9, joinRequest({ ...SESSION, groupInstanceId }))
-      : joinWithId(harness, SESSION).joined;
-    harness.clock.advance(0);
-    if (joined.response) syncAll(harness, [joined.response]);
-    const memberId = joined.response?.memberId ?? '';
-    return { memberId, heartbeat: () => harness.heartbeat(4, { groupId, memberId, generationId: 1 }).now() };
-  },
-  consumer(harness: Harness, memberId: string, instanceId: string | null = null) {
-    const fields = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] };
-    const { memberEpoch } = harness.consumerHeartbeat(1, { groupId, memberId, instanceId, ...fields }).now();
-    return { memberId, heartbeat: () => harness.consumerHeartbeat(1, { groupId, memberId, memberEpoch }).now() };
-  },
-  share(harness: Harness, memberId: string) {
-    const { memberEpoch } = harness.shareHeartbeat(1, { groupId, memberId, subscribedTopicNames: ['orders'] }).now();
-    return { memberId, heartbeat: () => harness.shareHeartbeat(1, { groupId, memberId, memberEpoch }).now() };
-  },
-  streams(harness: Harness, memberId: string, instanceId: string | null = null) {
-    const { memberEpoch } = harness.streamsHeartbeat(1, { ...thread(memberId).request(), groupId, instanceId }).now();
-    return { memberId, heartbeat: () => harness.streamsHeartbeat(1, { groupId, memberId, memberEpoch }).now() };
-  },
-};
-type Protocol = keyof typeof PROTOCOLS;
-
-function withMember(protocol: Protocol, instanceId: string | null = null) {
-  const harness = new Harness();
-  const close = harness.connect();
-  const first = PROTOCOLS[protocol](harness, 'first', instanceId);
-  harness.clock.advance(1000);
-  return {
-    ...first,
-    harness,
-    close,
-    joinSecond(other = protocol) {
-      harness.connect();
-      PROTOCOLS[other](harness, 'second');
-    },
-    isMemberAfter(timeMs: number) {
-      harness.clock.advance(timeMs);
-      return harness.has(first.memberId);
-    },
-  };
-}
+import { groupId, Harness, PROTOCOLS, type Protocol, SESSION, withMember } from './connected-harness.ts';
+import { joinRequest, joinWithId, ROUND_ROBIN, stateOf } from './members.ts';
 
 describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a %s group', (protocol) => {
   test('stays until another member joins, and is then fenced', () => {
@@ -88,23 +15,85 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     expect(harness.removedMembers).toMatchObject([{ groupId, ...SESSION }]);
   });
 
+  // The members of classic groups send a heartbeat every 3 s, and the others every 5 s.
+  const heartbeatGraceMs = protocol === 'classic' ? 4200 : 6200;
   test.each([
-    [1200, false],
-    [3200, true],
-  ])('has %d ms to come back (a client with its id fetches: %s)', (graceMs, isFetching) => {
+    ['its successor', ['client'], false, 1200],
+    ['another client id', ['other'], false, heartbeatGraceMs],
+    ['another address', ['client', '127.0.0.2'], false, heartbeatGraceMs],
+    ['its successor, while its client has a connection,', ['client'], true, 6200],
+    ['another client id, while its client has a connection,', ['other'], true, 6200],
+  ] as const)('has its grace period when %s joins', (_, client, isClientConnected, graceMs) => {
     const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
-    harness.isClientFetching = isFetching;
+    harness.isClientConnected = isClientConnected;
     close();
-    joinSecond();
+    joinSecond(protocol, ...client);
     expect([isMemberAfter(graceMs - 1), isMemberAfter(1)]).toEqual([true, false]);
   });
 
-  test('gets a new grace period when the broker has slept', () => {
+  test('has the time until its next heartbeat, if it sends them rarely', () => {
+    const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
+    heartbeat();
+    harness.clock.advance(10_000);
+    heartbeat();
+    close();
+    joinSecond(protocol, 'other');
+    expect([isMemberAfter(11_199), isMemberAfter(1)]).toEqual([true, false]);
+  });
+
+  test('is removed by a successor that joins after another client', () => {
+    const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
+    close();
+    joinSecond(protocol, 'other');
+    expect(isMemberAfter(2000)).toBe(true);
+    harness.connect();
+    PROTOCOLS[protocol](harness, 'third');
+    expect(isMemberAfter(0)).toBe(false);
+  });
+
+  test('is the last one to be removed early if it turns out to be alive, until the group is deleted', () => {
+    const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
+    close();
+    harness.clock.advance(1200);
+    const second = joinSecond();
+    expect(isMemberAfter(0)).toBe(false);
+    harness.connect();
+    heartbeat();
+    heartbeat();
+    expect(harness.aliveMembers).toEqual(harness.removedMembers);
+    second.close();
+    harness.clock.advance(10_000);
+    harness.connect();
+    PROTOCOLS[protocol](harness, 'third');
+    harness.clock.advance(10_000);
+    expect(harness.has(second.memberId)).toBe(true);
+
+    harness.clock.advance(300_000);
+    expect(harness.deleteGroups(2, { groupsNames: [groupId] }).now().results).toMatchObject([{ errorCode: 0 }]);
+    const again = withMember(protocol, null, harness);
+    again.close();
+    again.joinSecond();
+    expect(again.isMemberAfter(1200)).toBe(false);
+  });
+
+  test.each(['before', 'after'])('does not lose its grace period when the broker stalls %s the join', (when) => {
+    const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
+    close();
+    if (when === 'before') harness.clock.freeze(3000);
+    joinSecond();
+    if (when === 'after') harness.clock.freeze(3000);
+    expect([isMemberAfter(1099), isMemberAfter(1)]).toEqual([true, false]);
+  });
+
+  test('has a longer grace period while the broker gets the CPU only every 0.4 s', () => {
     const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
     close();
     joinSecond();
-    harness.clock.freeze(2000);
-    expect([isMemberAfter(1199), isMemberAfter(1)]).toEqual([true, false]);
+    const results = Array.from({ length: 12 }, () => {
+      harness.clock.freeze(400);
+      return isMemberAfter(0);
+    });
+    expect(results.indexOf(false)).toBe(11);
   });
 
   test('stays when it comes back', () => {
@@ -165,25 +154,85 @@ test.each(['classic', 'consumer'] as const)('a %s member that exits during a reb
   joinSecond();
   expect(isMemberAfter(2000)).toBe(true);
   close();
-  expect(isMemberAfter(1200)).toBe(false);
+  expect([isMemberAfter(4199), isMemberAfter(2001)]).toEqual([true, false]);
 });
 
-test.each([
-  [6000, 500],
-  [30_000, 800],
-  [300_000, 1200],
-])('a session of %d ms has a grace period of %d ms', (sessionTimeoutMs, graceMs) => {
+test.each([6000, 30_000, 300_000])('the grace period does not shrink with a session of %d ms', (sessionTimeoutMs) => {
   const harness = new Harness();
   const close = harness.connect();
   joinWithId(harness, { sessionTimeoutMs });
   harness.clock.advance(0);
   close();
-  harness.connect();
+  harness.connect('other');
   const { joined } = joinWithId(harness);
-  harness.clock.advance(graceMs - 1);
+  harness.clock.advance(4199);
   expect(joined.response).toBeUndefined();
   harness.clock.advance(1);
   expect(joined.now().members).toHaveLength(1);
+});
+
+test('a member that disconnects later than another has its whole grace period', () => {
+  const { harness, close, joinSecond } = withMember('consumer');
+  const second = joinSecond();
+  close();
+  harness.clock.advance(99);
+  second.close();
+  harness.connect();
+  PROTOCOLS.consumer(harness, 'third');
+  harness.clock.advance(1199);
+  expect([harness.has('first'), harness.has('second')]).toEqual([false, true]);
+});
+
+test('a member that joins again is not the successor of another with its client id', () => {
+  const { harness, close, joinSecond, isMemberAfter } = withMember('consumer');
+  const second = joinSecond();
+  close();
+  second.close();
+  harness.connect();
+  PROTOCOLS.consumer(harness, 'second');
+  expect([isMemberAfter(6199), isMemberAfter(1)]).toEqual([true, false]);
+});
+
+test('the wait for a rebalance does not count as the heartbeat interval', () => {
+  const { harness, close, joinSecond, isMemberAfter, memberId, heartbeat } = withMember('classic');
+  heartbeat();
+  harness.clock.advance(20_000);
+  harness.join(9, joinRequest({ ...SESSION, memberId }));
+  heartbeat();
+  close();
+  joinSecond('classic', 'other');
+  expect(isMemberAfter(4200)).toBe(false);
+});
+
+test.each(['JoinGroup', 'SyncGroup', 'OffsetCommit', 'LeaveGroup', 'TxnOffsetCommit'])(
+  'a removed member shows with %s that it is alive',
+  (api) => {
+    const { harness, close, joinSecond, isMemberAfter, memberId } = withMember('classic');
+    close();
+    joinSecond();
+    expect([isMemberAfter(1200), harness.aliveMembers]).toEqual([false, []]);
+    harness.connect();
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
+    const commit = { groupId, memberId, generationIdOrMemberEpoch: 1, topics };
+    if (api === 'JoinGroup') harness.join(9, joinRequest({ ...SESSION, memberId }));
+    else if (api === 'SyncGroup') harness.sync(4, { groupId, memberId, generationId: 1 });
+    else if (api === 'LeaveGroup') harness.leave(5, { groupId, members: [{ memberId }] });
+    else if (api === 'OffsetCommit') harness.commitOffsets(8, commit);
+    else harness.commitInTransaction(3, { ...commit, transactionalId: 't', producerId: 1, producerEpoch: 0 });
+    expect(harness.aliveMembers).toMatchObject([{ groupId }]);
+  },
+);
+
+test('members that come and go on one connection leave no listeners behind', () => {
+  const harness = new Harness();
+  harness.connect();
+  for (let i = 0; i < 100; i++) {
+    PROTOCOLS.consumer(harness, `member-${i}`);
+    harness.consumerHeartbeat(1, { groupId, memberId: `member-${i}`, memberEpoch: -1 });
+  }
+  expect(harness.listeners.size).toBeLessThanOrEqual(11);
+  harness.clock.advance(600_000);
+  expect(harness.listeners.size).toBe(0);
 });
 
 test('a rebalance in which all members are disconnected removes none', () => {
@@ -220,7 +269,7 @@ test.each([3, 9])('a process that exits during its JoinGroup v%d does not delay 
   closeSecond();
   harness.connect();
   const { memberId } = joinWithId(harness);
-  harness.clock.advance(1200);
+  harness.clock.advance(1300);
   const rejoined = harness.join(9, joinRequest({ memberId })).now();
   expect(rejoined.members.map((member) => member.memberId)).toEqual([memberId]);
 });
@@ -252,31 +301,33 @@ test('a stable group, and a shard that has moved away, are not checked', () => {
   const { harness, close, joinSecond } = withMember('classic');
   expect(harness.clock.timerCount).toBe(new Harness().clock.timerCount + 1);
   close();
+  harness.clock.advance(6200);
+  expect(harness.clock.timerCount).toBe(new Harness().clock.timerCount + 1);
+  joinSecond().close();
   joinSecond();
   harness.coordinator.runtime.shutdown();
-  expect(harness.clock.timerCount).toBe(0);
+  expect([harness.clock.timerCount, harness.listeners.size]).toEqual([0, 0]);
 });
 
-test('a classic member of a KIP-848 group has the grace period of its own session', () => {
+test('a classic member of a KIP-848 group is reported with its own session', () => {
   const { harness, joinSecond } = withMember('consumer');
   const close = harness.connect();
   joinWithId(harness, { sessionTimeoutMs: 6000 });
   close();
   joinSecond();
-  harness.clock.advance(500);
+  harness.clock.advance(1200);
   expect(harness.removedMembers).toMatchObject([{ sessionTimeoutMs: 6000 }]);
 });
 
 test('a leader that exits before its SyncGroup is removed', () => {
   const { harness, close, joinSecond, isMemberAfter, memberId } = withMember('classic');
-  const { connection } = harness;
   joinSecond();
-  harness.connection = connection;
+  close.use();
   harness.join(9, joinRequest({ ...SESSION, memberId }));
   harness.clock.advance(300);
   expect(stateOf(harness)).toBe('CompletingRebalance');
   close();
-  expect(isMemberAfter(1200)).toBe(false);
+  expect(isMemberAfter(4200)).toBe(false);
 });
 
 test('a rebalance that waits only for a disconnected pending member completes', () => {
@@ -287,7 +338,7 @@ test('a rebalance that waits only for a disconnected pending member completes', 
   harness.connect();
   const joined = harness.join(9, joinRequest({ ...SESSION, memberId }));
   expect(joined.response).toBeUndefined();
-  harness.clock.advance(500);
+  harness.clock.advance(4200);
   expect(joined.now().members).toHaveLength(1);
 });
 

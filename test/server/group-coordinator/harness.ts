@@ -12,6 +12,10 @@ import {
   describeGroupsResponse,
 } from '../../../src/common/protocol/messages/15-describe-groups.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../../src/common/protocol/messages/16-list-groups.ts';
+import {
+  txnOffsetCommitRequest,
+  txnOffsetCommitResponse,
+} from '../../../src/common/protocol/messages/28-txn-offset-commit.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../../src/common/protocol/messages/42-delete-groups.ts';
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../../src/common/protocol/messages/47-offset-delete.ts';
 import {
@@ -146,7 +150,9 @@ export class GroupHarness {
   appendError: KafkaError | undefined;
   /** The connection of the next requests. */
   connection: MemberConnection | undefined;
-  isClientFetching = false;
+  channel: GroupRequestContext['channel'];
+  isClientConnected = false;
+  readonly aliveMembers: RemovedMember[] = [];
   readonly removedMembers: RemovedMember[] = [];
   readonly #uncommitted: Uncommitted[] = [];
   readonly #nextOffsets = new Map<number, number>();
@@ -182,7 +188,8 @@ export class GroupHarness {
       persister: this.shareState.coordinator,
       endOffsets: (_topic, partitions, done) => done(new Map(partitions.map((index) => [index, this.endOffset]))),
       disconnectedMembers: {
-        isFetching: () => this.isClientFetching,
+        isClientConnected: () => this.isClientConnected,
+        onAlive: (member) => this.aliveMembers.push(member),
         onRemoved: (member) => this.removedMembers.push(member),
       },
       append: (partition, records, onCommitted, transaction) => {
@@ -224,6 +231,12 @@ export class GroupHarness {
   heartbeat = this.#call(heartbeatRequest, heartbeatResponse, (c) => c.heartbeat.bind(c));
   leave = this.#call(leaveGroupRequest, leaveGroupResponse, (c) => c.leaveGroup.bind(c));
   commitOffsets = this.#call(offsetCommitRequest, offsetCommitResponse, (c) => c.commitOffsets.bind(c));
+  commitInTransaction = this.#call(
+    txnOffsetCommitRequest,
+    txnOffsetCommitResponse,
+    (c) => (request, context, reply) =>
+      c.commitInTransaction(request, context, (_partition, done) => done(request as never), reply),
+  );
   fetchOffsets = this.#call(offsetFetchRequest, offsetFetchResponse, (c) => c.fetchOffsets.bind(c));
   deleteOffsets = this.#call(offsetDeleteRequest, offsetDeleteResponse, (c) => c.deleteOffsets.bind(c));
   describe = this.#call(
@@ -292,6 +305,7 @@ export class GroupHarness {
         clientHost: '/127.0.0.1',
         access: FULL_ACCESS,
         ...(this.connection && { connection: this.connection }),
+        ...(this.channel && { channel: this.channel }),
       };
       method(this.coordinator)(decoded, context, (input) => {
         if (answer !== undefined) throw new Error('answered twice');

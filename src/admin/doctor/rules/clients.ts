@@ -51,12 +51,13 @@ function* faultFindings({ brokerView, prefix }: RuleContext): Generator<FindingD
     const [action] = actionsOf(fault);
     if (!isActive && action !== 'silence') continue;
     const remove = ['fault', 'remove', String(id), '--bootstrap-server', prefix.bootstrapServers];
+    const command = suggestedCommand(prefix.command, [...remove, ...(prefix.options ?? [])]);
     yield {
       severity: action === undefined ? 'note' : 'warning',
       about: { ...findingSubject(topic, group, clientId), ...(node !== undefined && { node }) },
       sentence: `Fault ${id} ${isActive ? 'is active' : 'is used up, but a client may still wait for its response'}: it ${description}.`,
       evidence: [pluralize(hits, 'hit')],
-      ...suggest('To remove the fault', suggestedCommand(prefix.command, [...remove, ...(prefix.options ?? [])])),
+      ...suggest('To remove the fault', brokerView?.allowsControl() ? command : null),
     };
   }
 }

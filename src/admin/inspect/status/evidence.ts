@@ -85,6 +85,7 @@ export function* evidenceOf(
               committer,
               reconnections,
               deletedTopics,
+              allowsControl: history.allowsControl,
             },
       watchedSinceMs: null,
       hasShareMoved: movedShareGroups.has(groupId),

@@ -10,6 +10,7 @@ import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { MemberSession } from '../../../server/broker/operations.ts';
 import { mayHaveOwned } from '../consumption/histories.ts';
 import { type CommandPrefix, commandLine, formatList } from '../format.ts';
+import { suggest } from '../suggestion.ts';
 import { isSameClient } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
 import * as messages from './messages.ts';
@@ -250,6 +251,8 @@ export function deadMemberStatus(
     assigned.length === 0
       ? 'A rebalance waits for it'
       : `${plural(assigned.length, 'Its partition is', 'Its partitions are')} not consumed`;
+  const groupArgs = groupId.startsWith('-') ? ['--', groupId] : [groupId];
+  const expire = ['force', 'expire-member', '--member-id', member.memberId, ...groupArgs];
   return {
     kind: 'dead',
     severity: 'warning',
@@ -262,17 +265,10 @@ export function deadMemberStatus(
       ...(dead.length > 1 ? [`${formatCount(dead.length)} members are dead`] : []),
       ...(assigned.length === 0 ? [] : [formatList(assigned, nameOfPartition)]),
       ...(lagging.length === 0 ? [] : [messages.lagText(lagging, nowMs)]),
-      'the command needs --allow-control on a broker that keeps its data',
     ],
-    commandPurpose: 'To remove the dead member now',
-    command: commandLine(
-      prefix,
-      'force',
-      'expire-member',
-      '--member-id',
-      member.memberId,
-      ...(groupId.startsWith('-') ? ['--'] : []),
-      groupId,
+    ...suggest(
+      'To remove the dead member now',
+      evidence.history?.allowsControl ? commandLine(prefix, ...expire) : null,
     ),
   };
 }

@@ -3,9 +3,9 @@ import { planGroupDeletion } from '../../../admin/operations/delete-groups.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { confirmDeletion } from '../../terminal/terminal.ts';
-import { adminContextOf, applyChange, changeResult, deletionOf } from '../admin/changes.ts';
+import { applyChange, changeResult, deletionOf } from '../admin/changes.ts';
 import { type AdminOptions, groupOptions } from '../admin/options.ts';
-import { requireGroups, selectGroups, withGroups } from './session.ts';
+import { groupContextOf, requireGroups, selectGroups, withGroups } from './session.ts';
 
 export const remove = defineCommand({
   name: 'delete',
@@ -25,7 +25,7 @@ export const remove = defineCommand({
     withGroups(args, options, io, async (session) => {
       const names = await selectGroups(session, 'delete');
       if (!options.ifExists || session.incompleteReason !== undefined) await requireGroups(session, names);
-      const plan = await planGroupDeletion(adminContextOf(session), names, options.ifExists);
+      const plan = await planGroupDeletion(groupContextOf(session), names, options.ifExists);
       if (session.names.length === 0 && !options.yes)
         await confirmDeletion(io, `Delete group ${nameText(names[0] ?? '')} with its offsets?`);
       return changeResult(io, await applyChange(session, plan.apply), (report) => {

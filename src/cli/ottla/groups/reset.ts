@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Option } from 'commander';
 import { formatList, nameText } from '../../../admin/inspect/format.ts';
 import type { GroupInfo } from '../../../admin/inspect/groups.ts';
-import { activeGroupError } from '../../../admin/operations/delete-groups.ts';
+import { activeGroupError } from '../../../admin/operations/active-groups.ts';
 import type { Outcome } from '../../../admin/operations/outcome.ts';
 import { applyReset } from '../../../admin/operations/reset-group.ts';
 import {
@@ -23,11 +23,11 @@ import { option, storedAs, withAliases } from '../../framework/options/option.ts
 import { notEmpty, partitionNumbers } from '../../framework/options/values.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
 import { canPrompt, promptName, promptText, promptYesNo, terminalTable } from '../../terminal/terminal.ts';
-import { addHints, adminContextOf, applyChange, nullIfOutcomeUnknown, type OutcomeFields } from '../admin/changes.ts';
+import { addHints, applyChange, nullIfOutcomeUnknown, type OutcomeFields } from '../admin/changes.ts';
 import { type AdminOptions, groupOptions, unsupportedOption } from '../admin/options.ts';
 import { paragraph, widthOf } from '../admin/status.ts';
 import { parsePosition, type ResetPosition } from './position.ts';
-import { type GroupsSession, requireGroups, selectGroups, withGroups } from './session.ts';
+import { type GroupsSession, groupContextOf, requireGroups, selectGroups, withGroups } from './session.ts';
 
 interface Options extends AdminOptions {
   readonly to?: ResetPosition;
@@ -122,7 +122,7 @@ export const reset = defineCommand({
 
 async function loadGroup(session: Session, groupId: string, mayBeNew: boolean, hint?: string): Promise<GroupInfo> {
   if (!mayBeNew || session.incompleteReason !== undefined) await requireGroups(session, [groupId], hint);
-  return readGroup(adminContextOf(session), groupId, mayBeNew);
+  return readGroup(groupContextOf(session), groupId, mayBeNew);
 }
 
 /** The position on the command line, or else the one that the user types. */
@@ -144,7 +144,7 @@ async function positionOf(session: Session): Promise<ResetPosition | Exclude<Res
 /** Plans the reset. The user is asked for the topic when the offsets of the group do not determine it. */
 async function plan(session: Session, group: GroupInfo, resetTarget: ResetSpec) {
   const { io, initialMetadata, options } = session;
-  const context = adminContextOf(session);
+  const context = groupContextOf(session);
   let topics = options.topic?.map((text) => {
     const [name = '', numbers] = text.split(':');
     if (numbers !== undefined && options.partition !== undefined)
@@ -187,7 +187,7 @@ async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
   const [name = ''] = await selectGroups(session, 'reset');
   const group = await loadGroup(session, name, options.create === true && name !== '', 'Add --create to create it.');
   // Fail before prompting for a position. A dry run is allowed while the group is active.
-  const activeError = options.dryRun ? undefined : activeGroupError(group);
+  const activeError = options.dryRun ? undefined : await activeGroupError(groupContextOf(session), group);
   if (activeError !== undefined) throw activeError;
   const position = await positionOf(session);
   const planned = await plan(session, group, position);
@@ -217,7 +217,7 @@ async function resetGroup(session: Session): Promise<CommandResult<ResetJson>> {
     throw new CommandError('CANCELLED', 'nothing was changed');
 
   const { reports: report, failureCode } = await applyChange(session, () =>
-    applyReset(adminContextOf(session), planned),
+    applyReset(groupContextOf(session), planned),
   );
   const { outcome, outcomes, failure } = report;
   const partitions = moves.map((move) => ({ ...move, outcome: outcomes.get(nameOfPartition(move)) }));

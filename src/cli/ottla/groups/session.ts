@@ -8,17 +8,21 @@ import { rejectedMissingGroups } from '../../../admin/inspect/status/rejections.
 import { awaitedBrokers } from '../../../admin/inspect/unresponsive-brokers.ts';
 import { isPattern } from '../../../admin/inspect/wildcard.ts';
 import { isMissingGroup } from '../../../admin/operations/delete-groups.ts';
+import type { AdminContext } from '../../../admin/operations/outcome.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { ignoreKafkaError, successfulResults } from '../../../client/results.ts';
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { similarName } from '../../../common/base/text/closest.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
+import { remoteBroker } from '../../../services/test-api/remote.ts';
 import { hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
+import { localBrokerHttpTargets } from '../../instances/local-http-endpoints.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, promptName } from '../../terminal/terminal.ts';
+import { adminContextOf } from '../admin/changes.ts';
 import type { AdminOptions } from '../admin/options.ts';
 import { type AdminSession, requireWritable, subcommandHint, withSession } from '../admin/session.ts';
 import { unavailableNotes } from '../admin/status.ts';
@@ -37,6 +41,17 @@ export function withGroups<Options extends AdminOptions, T>(
     const unlisted = incompleteReason === undefined ? await unlistedGroups(session, listings) : [];
     return action({ ...session, listings: [...listings, ...unlisted], incompleteReason });
   });
+}
+
+/** The context for a change of groups. Members that a local ottla broker knows to be dead do not block it. */
+export function groupContextOf(session: AdminSession): AdminContext {
+  return {
+    ...adminContextOf(session),
+    async removeDeadMembers(nodeId, input) {
+      const target = (await localBrokerHttpTargets(session.admin, session.io)).find((it) => it.nodeId === nodeId);
+      return target && remoteBroker(nodeId, async () => target).operations.removeDeadMembers(input);
+    },
+  };
 }
 
 /** The named groups that the listing lacks, but that their coordinators describe. */

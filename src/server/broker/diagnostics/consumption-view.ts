@@ -98,6 +98,8 @@ export interface CoordinatedGroup extends GroupHistory {
   })[];
   /** For members whose connection has closed: when their client last connected to the coordinator. */
   readonly reconnections: readonly (Client & { readonly timeMs: number })[];
+  /** True when the coordinator accepts `ottla force`. Brokers before release 0.9.0 do not report it. */
+  readonly allowsControl?: boolean | undefined;
 }
 
 export interface BrokerDiagnostics {
@@ -145,10 +147,11 @@ export function* collectDiagnostics(
   const { histories } = components.groups.coordinator.events;
   const budget = new StepBudget(ITEMS_PER_STEP);
   const topicNames = new Set(topics);
+  const allowsControl = faults.allowsControl();
   return {
     groups: (yield* mapInSteps(
       groupIds,
-      (groupId) => coordinatedGroup(components, groupId, connections),
+      (groupId) => coordinatedGroup(components, groupId, connections, allowsControl),
       budget,
     )).flat(),
     fetchHistories: fetchHistoriesOf(context, topics, components.listeners),
@@ -182,6 +185,7 @@ function coordinatedGroup(
   { groups: { coordinator } }: DiagnosticsSources,
   groupId: string,
   connections: readonly ConnectionInfo[],
+  allowsControl: boolean,
 ): CoordinatedGroup[] {
   const shard = [...coordinator.runtime.activeStates].find(({ groups }) => groups.has(groupId));
   if (shard === undefined) return [];
@@ -202,7 +206,7 @@ function coordinatedGroup(
     const key = `${host} ${clientId}`;
     if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0)) newest.set(key, { clientId, host, timeMs });
   }
-  return [{ ...history, commits, reconnections: [...newest.values()] }];
+  return [{ ...history, commits, reconnections: [...newest.values()], allowsControl }];
 }
 
 function fetchHistoriesOf(

@@ -32,8 +32,8 @@ const NO_IDS: readonly number[] = [];
 const NO_RULES: readonly InstalledRule[] = [];
 
 export interface FaultInjectorOptions {
-  /** True to record the requests of clients. */
-  readonly recordsRequests?: boolean | undefined;
+  /** Tells whether everybody may make disruptive calls (`--allow-control`). If so at the start, requests are recorded. */
+  readonly allowsControl?: (() => boolean) | undefined;
   /** The file in which the brokers of a local cluster share their rules. */
   readonly journalPath?: string | undefined;
   /** Validated rules that are active from startup. */
@@ -54,6 +54,7 @@ export class FaultInjector {
   /** Undefined when requests are not recorded. */
   readonly log: RequestLog | undefined;
   readonly isShared: boolean;
+  readonly allowsControl: () => boolean;
   /** True when an earlier process of this node had recorded requests. */
   wasRestarted: boolean;
   readonly #context: PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'>;
@@ -68,13 +69,14 @@ export class FaultInjector {
     context: PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image'>,
     dispatcher: Dispatcher,
     purgatory: Purgatory,
-    { recordsRequests, journalPath, rules = [] }: FaultInjectorOptions,
+    { allowsControl = () => false, journalPath, rules = [] }: FaultInjectorOptions,
   ) {
     const { nodeId, logger } = context;
     this.#context = context;
     this.#dispatcher = dispatcher;
     this.isShared = journalPath !== undefined;
-    this.log = recordsRequests === true ? new RequestLog(nodeId) : undefined;
+    this.allowsControl = allowsControl;
+    this.log = allowsControl() ? new RequestLog(nodeId) : undefined;
     this.#journal = journalPath === undefined ? inMemoryJournal() : new SharedJournal(journalPath);
     const onAdded = ({ id, state, isActive }: InstalledRule): void => {
       if (isActive) logger.warn(`fault ${id} is added: it ${state.description}`);

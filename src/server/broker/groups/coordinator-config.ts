@@ -22,10 +22,8 @@ const MINUTE_MS = 60_000;
  */
 export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Leniencies): GroupCoordinatorConfig {
   validateShareAssignors(config.list('group.share.assignors'));
-  const mayShorten = (interval: string): boolean =>
-    leniencies.has('consumer-assignment') &&
-    !config.isSet(`group.consumer.${interval}`) &&
-    !config.isSet(`group.consumer.min.${interval}`);
+  const hasQuickHeartbeats =
+    leniencies.has('quick-groups') && config.number('group.consumer.heartbeat.interval.ms') <= QUICK_HEARTBEAT_MS;
   return {
     groupMinSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
     groupMaxSessionTimeoutMs: config.number('group.max.session.timeout.ms'),
@@ -40,16 +38,17 @@ export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Lenienc
     },
     splitsLargeCommits: leniencies.has('large-commit'),
     expeditesShareAssignments: leniencies.has('share-assignment'),
-    expeditesConsumerHeartbeats: mayShorten('heartbeat.interval.ms'),
     get expeditesConsumerAssignments() {
-      return mayShorten('assignment.interval.ms');
+      return (
+        leniencies.has('consumer-assignment') &&
+        !config.isSet('group.consumer.assignment.interval.ms') &&
+        !config.isSet('group.consumer.min.assignment.interval.ms')
+      );
     },
+    hasQuickHeartbeats,
     // Kafka has no property for the delay between regex resolutions. It is skipped when the other timings are those of
     // a test broker.
-    resolvesRegexesEagerly:
-      leniencies.has('quick-groups') &&
-      config.number('group.consumer.heartbeat.interval.ms') <= QUICK_HEARTBEAT_MS &&
-      config.number('group.consumer.assignment.interval.ms') === 0,
+    resolvesRegexesEagerly: hasQuickHeartbeats && config.number('group.consumer.assignment.interval.ms') === 0,
     shareInitializeRetryIntervalMs: config.number('group.share.initialize.retry.interval.ms'),
     consumer: membershipConfig(config, 'consumer'),
     share: membershipConfig(config, 'share'),

@@ -1,5 +1,5 @@
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
-import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
+import type { DisconnectedMembersOptions } from '../../group-coordinator/disconnected-members.ts';
 import { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
 import type { MemberConnection } from '../../group-coordinator/group-history.ts';
 import type { EndOffsetsFetcher, GroupMetadataView } from '../../group-coordinator/types.ts';
@@ -17,7 +17,7 @@ export interface GroupsDependencies {
   readonly persister: Persister;
   readonly endOffsets: EndOffsetsFetcher;
   readonly listeners: Listeners;
-  readonly onMemberRemoved: (member: RemovedMember) => void;
+  readonly removalListener: Pick<DisconnectedMembersOptions, 'onRemoved' | 'onAlive'>;
 }
 
 /** The group coordinator of this broker. It gets its configuration and the changes of the metadata from here. */
@@ -27,7 +27,7 @@ export class Groups {
 
   constructor(
     { clock, random, loggers, config, loader, leniencies }: NodeContext,
-    { coordinators, persister, endOffsets, listeners, onMemberRemoved }: GroupsDependencies,
+    { coordinators, persister, endOffsets, listeners, removalListener }: GroupsDependencies,
   ) {
     this.#metadata = new ImageView(loader);
     this.coordinator = new GroupCoordinator({
@@ -37,7 +37,7 @@ export class Groups {
       persister,
       endOffsets,
       disconnectedMembers: leniencies.has('disconnected-members')
-        ? { isFetching: (client) => isFetching(listeners, client), onRemoved: onMemberRemoved }
+        ? { ...removalListener, isClientConnected: (closed) => isClientConnected(listeners, closed) }
         : undefined,
       config: groupCoordinatorConfig(config, leniencies),
       metadata: this.#metadata,
@@ -59,9 +59,11 @@ export class Groups {
   }
 }
 
-function isFetching(listeners: Listeners, { clientId, remoteAddress }: MemberConnection): boolean {
-  for (const { info } of listeners.connections())
-    if (info.lastFetchMs >= 0 && info.clientId === clientId && info.remoteAddress === remoteAddress) return true;
+function isClientConnected(listeners: Listeners, { clientId, remoteAddress, closedMs = 0 }: MemberConnection): boolean {
+  for (const { info } of listeners.connections()) {
+    const isSameClient = info.clientId === clientId && info.remoteAddress === remoteAddress;
+    if (isSameClient && (info.lastFetchMs >= 0 || info.connectedMs < closedMs)) return true;
+  }
   return false;
 }
 

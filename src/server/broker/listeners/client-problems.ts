@@ -240,12 +240,13 @@ export class ClientProblems {
     return 1;
   }
 
-  /**
-   * Called when a connection closes that got past bootstrapping, which proves that its client can reach the advertised
-   * address.
-   */
-  markReachable({ remoteAddress, clientId }: ConnectionInfo): void {
-    if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
+  /** Drops a problem that has proved wrong. */
+  withdraw(
+    kind: ClientProblemKind,
+    { remoteAddress, clientId }: Pick<ConnectionInfo, 'remoteAddress' | 'clientId'>,
+    subject: ProblemSubject = {},
+  ): void {
+    if (this.#problems.size > 0) this.#problems.delete(keyOf(kind, remoteAddress, clientId, subject));
   }
 
   clear(): void {

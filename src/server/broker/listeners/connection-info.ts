@@ -63,8 +63,8 @@ export interface ConnectionInfo {
   readonly connectedMs: number;
   /** The time at which the connection closed. */
   closedMs?: number | undefined;
-  /** The monotonic time at which it closed, unless the broker closed it or a fault rule hit its last request. */
-  closedByPeerMs?: number | undefined;
+  /** True when it is closed, unless the broker closed it or a fault rule hit its last request. */
+  isClosedByPeer?: boolean | undefined;
   /** The {@link requestCount} at the last request that a fault rule hit. */
   lastFaultedRequest?: number;
   /** ANONYMOUS until the client authenticates with a certificate or SASL. */

@@ -474,8 +474,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
     if (this.#isClosed) return;
     this.#isClosed = true;
     // Clients also disconnect after an injected error or timeout.
-    if (!this.#isClosedByBroker && this.info.lastFaultedRequest !== this.info.requestCount)
-      this.info.closedByPeerMs = this.#options.clock.monotonicMs();
+    this.info.isClosedByPeer = !this.#isClosedByBroker && this.info.lastFaultedRequest !== this.info.requestCount;
     this.#muteTimer?.cancel();
     for (const frame of this.#frames) this.#options.memory.buffers.release(frame);
     this.#frames = [];

@@ -315,7 +315,8 @@ export class Listener {
         this.#connections.delete(closed);
         info.closedMs = this.#options.clock.nowMs();
         this.#options.closedConsumers?.add(info);
-        if (closed.info.isPastBootstrap) this.#options.problems.markReachable(closed.info);
+        // A client that got past bootstrapping can reach the advertised address.
+        if (info.isPastBootstrap) this.#options.problems.withdraw('unreachable-address', info);
         this.#options.quotas.release(info.remoteAddress);
       },
     });
@@ -361,7 +362,7 @@ export class Listener {
       fetchedPartitions: [],
       fetchHistories: undefined,
       closedMs: undefined,
-      closedByPeerMs: undefined,
+      isClosedByPeer: false,
       groupId: undefined,
       transactionalId: undefined,
       connectedMs: clock.nowMs(),

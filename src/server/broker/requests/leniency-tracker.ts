@@ -1,6 +1,6 @@
 import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
-import { type ClientProblems, quoteName } from '../listeners/client-problems.ts';
+import { type ClientIdentity, type ClientProblems, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { RequestContext } from './request-context.ts';
 
@@ -68,11 +68,21 @@ export class LeniencyTracker {
 
   onMemberRemoved({ groupId: group, connection, sessionTimeoutMs }: RemovedMember): void {
     const describe = (): string =>
-      `did not leave group ${quoteName(group)} before it disconnected, and was removed when another member joined. Apache Kafka would have waited for its session timeout of ${sessionTimeoutMs / 1000} s. Close the consumer when the application exits, also on SIGINT and SIGTERM`;
-    const client = { clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown', ...connection };
-    this.#options.problems.record('relies-on-kindness', client, connection.clientId, describe, {
-      group,
-      leniency: 'disconnected-members',
+      `did not leave group ${quoteName(group)} before its connections closed, and was removed when another member joined. Apache Kafka would have waited for its session timeout of ${sessionTimeoutMs / 1000} s. If the application has exited, let it close the consumer, also on SIGINT and SIGTERM`;
+    const subject = { group, leniency: 'disconnected-members' } as const;
+    this.#options.problems.record('relies-on-kindness', identityOf(connection), connection.clientId, describe, subject);
+  }
+
+  /** Replaces the problem of {@link onMemberRemoved}, because the application has done nothing wrong. */
+  onRemovedMemberAlive({ groupId: group, connection }: RemovedMember): void {
+    const { problems } = this.#options;
+    const describe = (): string =>
+      `lost its connection while it was running, and ottla removed it from group ${quoteName(group)}. That can cause duplicates and a failed commit. This group now waits for session timeouts, as on Apache Kafka`;
+    const [client, subject] = [identityOf(connection), { group, leniency: 'disconnected-members' }] as const;
+    problems.withdraw('relies-on-kindness', connection, subject);
+    problems.record('relies-on-kindness', client, connection.clientId, describe, {
+      ...subject,
+      reason: 'connection lost',
     });
   }
 
@@ -94,4 +104,8 @@ export class LeniencyTracker {
       leniency: 'new-topic',
     });
   }
+}
+
+function identityOf(connection: RemovedMember['connection']): ClientIdentity {
+  return { clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown', ...connection };
 }

@@ -146,7 +146,7 @@ function joinNewMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt
       ? addMember(ctx, group, join, newMemberId)
       : replaceStaticMember(ctx, group, join, groupInstanceId, currentMemberId, newMemberId);
   }
-  ctx.disconnectedMembers?.track({ groupId: group.groupId, memberId: newMemberId }, join.context.connection);
+  ctx.disconnectedMembers?.track({ groupId: group.groupId, memberId: newMemberId }, join.context);
   if (join.context.apiVersion < FIRST_VERSION_WITH_REQUIRED_MEMBER_ID) return addMember(ctx, group, join, newMemberId);
   addPendingMember(ctx, group, newMemberId, sessionTimeoutMs);
   join.reply({ memberId: newMemberId, errorCode: ErrorCode.MEMBER_ID_REQUIRED });

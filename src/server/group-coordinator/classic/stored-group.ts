@@ -12,10 +12,15 @@ export function newEmptyGroupRecord(group: ClassicGroup): CoordinatorRecord {
   });
 }
 
-/** The record of a group in its current state. `assignments` replaces the members' current assignments. */
+/**
+ * The record of a group in its current state.
+ * @param assignments replaces the members' current assignments
+ * @param expiredIds the members whose sessions end as soon as a coordinator has loaded the record
+ */
 export function newClassicGroupRecord(
   group: ClassicGroup,
   assignments?: ReadonlyMap<string, Uint8Array>,
+  expiredIds?: ReadonlySet<string>,
 ): CoordinatorRecord {
   const protocolName = group.protocolName ?? '';
   return newGroupMetadataRecord(group.groupId, {
@@ -30,7 +35,7 @@ export function newClassicGroupRecord(
       clientId: member.clientId,
       clientHost: member.clientHost,
       rebalanceTimeout: member.rebalanceTimeoutMs,
-      sessionTimeout: member.sessionTimeoutMs,
+      sessionTimeout: expiredIds?.has(member.memberId) ? 1 : member.sessionTimeoutMs,
       subscription: member.metadata(protocolName),
       assignment: assignments === undefined ? member.assignment : (assignments.get(member.memberId) ?? EMPTY_BUFFER),
     })),

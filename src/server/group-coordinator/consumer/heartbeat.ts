@@ -8,6 +8,7 @@ import type {
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
+import type { HeartbeatKind } from '../disconnected-members.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
@@ -78,7 +79,10 @@ export function consumerGroupHeartbeat(
 ): void {
   const { memberEpoch } = request;
   const isLeaving = memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  const result = isLeaving ? handleLeave(ctx, request) : handleHeartbeat(ctx, request, context);
+  const kind = ctx.disconnectedMembers?.onHeartbeat(request, context) ?? 'regular';
+  const result = isLeaving
+    ? handleLeave(ctx, request)
+    : handleHeartbeat(ctx, request, context, ctx.config.hasQuickHeartbeats ? kind : 'regular');
   ctx.write(result, (error) =>
     reply(error === undefined ? result.response : { errorCode: coordinatorErrorCode(error) }),
   );
@@ -92,23 +96,32 @@ function handleLeave(ctx: ShardContext, request: ConsumerGroupHeartbeatRequest):
   return { response: { memberId, memberEpoch }, ...leave(ctx, group, request) };
 }
 
+/**
+ * The heartbeat interval of a test broker makes librdkafka time out, and it then repeats its request unchanged on a
+ * new connection. So a resumed heartbeat gets the epoch and the assignment that the member may have missed. Its
+ * assignment does not move on meanwhile, because librdkafka would not acknowledge the return to one that it still has.
+ */
 function handleHeartbeat(
   ctx: ShardContext,
   request: ConsumerGroupHeartbeatRequest,
   context: GroupRequestContext,
+  kind: HeartbeatKind,
 ): HeartbeatResult {
   const { groupId, memberEpoch } = request;
+  const isResumed = kind === 'resumed';
   const records: CoordinatorRecord[] = [];
   const group = findGroup(ctx, groupId, memberEpoch === 0, records);
   group.throwIfFull(ctx, request.memberId);
   const memberId = request.memberId || randomUuid(ctx.random);
-  const { member, replacedId } = subscribe(group, request, memberId, records);
+  const { member, replacedId } = subscribe(group, request, memberId, isResumed, records);
   const updatedMember = withRequestFields(member, request, context);
   const update: MemberUpdate = { member, updatedMember, replacedId, ownedPartitions: request.topicPartitions };
   const subscriptionUpdate = updateSubscription(ctx, group, update, records);
   const target = updateTargetAssignment(ctx, subscriptionUpdate.pending, memberId, records);
-  const next = maybeReconcile(ctx, subscriptionUpdate, update, target, records);
-  const includesAssignment = memberEpoch === 0 || isFullRequest(request) || hasAssignmentChanged(member, next);
+  const isRepeated = isResumed && request.topicPartitions === null && !subscriptionUpdate.hasSubscriptionChanged;
+  const next = isRepeated ? updatedMember : maybeReconcile(ctx, subscriptionUpdate, update, target, records);
+  const includesAssignment =
+    memberEpoch === 0 || isResumed || isFullRequest(request) || hasAssignmentChanged(member, next);
   return {
     records,
     // The records may have created a new group object, so get the group again.
@@ -123,7 +136,7 @@ function handleHeartbeat(
     response: {
       memberId,
       memberEpoch: next.memberEpoch,
-      heartbeatIntervalMs: heartbeatIntervalMs(ctx, group, next),
+      heartbeatIntervalMs: heartbeatIntervalMs(ctx, group, kind !== 'regular'),
       ...(includesAssignment ? { assignment: { topicPartitions: listPartitions(next.assignedPartitions) } } : {}),
     },
   };
@@ -177,6 +190,7 @@ function subscribe(
   group: ConsumerGroup,
   request: ConsumerGroupHeartbeatRequest,
   memberId: string,
+  isResumed: boolean,
   records: CoordinatorRecord[],
 ): SubscribedMember {
   const { instanceId, memberEpoch, topicPartitions } = request;
@@ -186,20 +200,25 @@ function subscribe(
     instanceId === null
       ? subscribeDynamic(group, memberId, isJoining)
       : { member: validateStaticMember(group, instanceId, memberId), replacedId: null };
-  validateEpoch(subscriber.member, memberEpoch, topicPartitions);
+  validateEpoch(subscriber.member, memberEpoch, topicPartitions, isResumed);
   return subscriber;
 }
 
 // A member that missed the last response still sends its previous epoch and the partitions that it had then.
-function validateEpoch(member: ConsumerGroupMember, received: number, owned: OwnedPartitions | null): void {
+function validateEpoch(
+  member: ConsumerGroupMember,
+  received: number,
+  owned: OwnedPartitions | null,
+  isResumed: boolean,
+): void {
   if (received === 0 || received === member.memberEpoch) return;
-  const isRetry = received < member.memberEpoch && received === member.previousMemberEpoch && isSubset(owned, member);
-  if (isRetry) return;
+  const isRetry =
+    owned === null ? isResumed : (isResumed || received === member.previousMemberEpoch) && isSubset(owned, member);
+  if (isRetry && received < member.memberEpoch) return;
   throw fencedEpochError('consumer', received, member.memberEpoch);
 }
 
-function isSubset(owned: OwnedPartitions | null, member: ConsumerGroupMember): boolean {
-  if (owned === null) return false;
+function isSubset(owned: OwnedPartitions, member: ConsumerGroupMember): boolean {
   return owned.every(({ topicId, partitions }) => {
     const assigned = member.assignedPartitions.get(topicId);
     return assigned !== undefined && partitions.every((partition) => assigned.has(partition));

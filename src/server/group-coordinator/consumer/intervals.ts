@@ -1,30 +1,33 @@
-/**
- * The intervals of a consumer group. A member learns only from its own heartbeat that it must give up partitions, so the
- * leniency `consumer-assignment` shortens those that the user has not configured.
- */
+/** The heartbeat and assignment intervals of a consumer group, where leniencies change them. */
 import { assignmentDelayMs, groupSettingsOf } from '../modern/settings.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { ConsumerGroup } from './consumer-group.ts';
-import type { ConsumerGroupMember } from './consumer-member.ts';
 
-/** Kafka's intervals limit the coordinator's work for larger groups. */
+/** Kafka's assignment interval limits the coordinator's work for larger groups. */
 const MAX_EXPEDITED_MEMBERS = 20;
-const HEARTBEAT_MS = 500;
-/** For a member that waits until another one has revoked partitions. */
-const WAITING_HEARTBEAT_MS = 100;
+const KAFKA_HEARTBEAT_MS = 5000;
+const HEARTBEATS_PER_SESSION = 3;
 
-function mayShorten({ metadata }: ShardContext, { groupId, members }: ConsumerGroup, groupConfig: string): boolean {
-  return members.size <= MAX_EXPEDITED_MEMBERS && !metadata.groupConfigs(groupId).has(groupConfig);
+function isConfigured({ metadata }: ShardContext, { groupId }: ConsumerGroup, groupConfig: string): boolean {
+  return metadata.groupConfigs(groupId).has(groupConfig);
 }
 
-export function heartbeatIntervalMs(ctx: ShardContext, group: ConsumerGroup, member: ConsumerGroupMember): number {
-  if (!ctx.config.expeditesConsumerHeartbeats || !mayShorten(ctx, group, 'consumer.heartbeat.interval.ms'))
-    return groupSettingsOf(ctx, group).heartbeatIntervalMs;
-  return member.state === 'unreleasedPartitions' ? WAITING_HEARTBEAT_MS : HEARTBEAT_MS;
+/**
+ * librdkafka uses the interval as the timeout of its next heartbeat, and reconnects after a slower response. So a
+ * member of a test broker gets Kafka's interval once it has reconnected.
+ */
+export function heartbeatIntervalMs(ctx: ShardContext, group: ConsumerGroup, isQuickIntervalOver: boolean): number {
+  const { heartbeatIntervalMs: intervalMs, sessionTimeoutMs } = groupSettingsOf(ctx, group);
+  if (!isQuickIntervalOver || isConfigured(ctx, group, 'consumer.heartbeat.interval.ms')) return intervalMs;
+  const maxMs = Math.min(ctx.config.consumer.heartbeatIntervalMs.max, sessionTimeoutMs / HEARTBEATS_PER_SESSION);
+  return Math.max(intervalMs, Math.min(KAFKA_HEARTBEAT_MS, Math.floor(maxMs)));
 }
 
+/** The leniency `consumer-assignment` drops an interval that the user has not configured. */
 export function isAssignmentDelayed(ctx: ShardContext, group: ConsumerGroup): boolean {
-  if (ctx.config.expeditesConsumerAssignments && mayShorten(ctx, group, 'consumer.assignment.interval.ms'))
-    return false;
-  return assignmentDelayMs(ctx, group) > 0;
+  const isExpedited =
+    ctx.config.expeditesConsumerAssignments &&
+    group.members.size <= MAX_EXPEDITED_MEMBERS &&
+    !isConfigured(ctx, group, 'consumer.assignment.interval.ms');
+  return !isExpedited && assignmentDelayMs(ctx, group) > 0;
 }

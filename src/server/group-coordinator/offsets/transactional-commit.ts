@@ -59,6 +59,7 @@ export function commitInTransaction(
     connection,
   };
   const write = (shard: ShardContext, transaction: VerifiedProducer, respond: typeof reply): void => {
+    shard.disconnectedMembers?.onFormerMemberRequest(request);
     const result = commitOffsets(shard, commit, apiVersion);
     shard.write({ records: result.records, transaction }, (error) => {
       if (error !== undefined) {

@@ -67,7 +67,7 @@ export function shareGroupHeartbeat(
   reply: CoordinatorReply<ShareGroupHeartbeatResponseInput>,
 ): void {
   validateHeartbeat(request);
-  ctx.disconnectedMembers?.onHeartbeat(request, context.connection);
+  ctx.disconnectedMembers?.onHeartbeat(request, context);
   const result =
     request.memberEpoch === LEAVE_EPOCH ? handleLeave(ctx, request) : handleHeartbeat(ctx, request, context);
   ctx.write(result, (error) =>

@@ -37,7 +37,7 @@ export class StreamsRequests {
   ): void {
     if (rejectIfInvalid(reply, () => validateHeartbeat(request))) return;
     this.#runtime.runForKey(request.groupId, reply, errorResponseWithMessage, (shard, respond) => {
-      shard.disconnectedMembers?.onHeartbeat(request, context.connection);
+      shard.disconnectedMembers?.onHeartbeat(request, context);
       const result = streamsGroupHeartbeat(shard, request, context);
       shard.write(result, (error) =>
         respond(error === undefined ? result.response : errorResponse(coordinatorErrorCode(error))),

@@ -88,7 +88,7 @@ export function operationRoute(operationsFor: (name: string, request: RouteReque
 export function brokerOperationRoute(operations: BrokerOperations, permission: () => TestApiPermission): Route {
   return operationRoute(async (wireName, request) => {
     const name = OPERATION_NAMES.find((operation) => wireNameOf(operation) === wireName);
-    if (name === undefined || OPERATIONS[name] !== 'open') checkPermission(permission(), request, wireName);
+    if (name === undefined || OPERATIONS[name] === 'guarded') checkPermission(permission(), request, wireName);
     if (name === undefined) return {};
     return {
       [wireName]: async (input: unknown) =>

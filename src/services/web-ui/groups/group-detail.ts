@@ -4,11 +4,13 @@ import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts
 import { subcommandLine } from '../../../admin/inspect/format.ts';
 import type { GroupInfo } from '../../../admin/inspect/groups.ts';
 import { STATUS_RULE_NAMES } from '../../../admin/inspect/status/kinds.ts';
+import { activeGroupError } from '../../../admin/operations/active-groups.ts';
 import { includesOperation } from '../../../client/diagnostics/authorized-operations.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { BrokerView, ConnectionView } from '../../../server/broker/broker-view.ts';
 import type { GroupDetail, GroupMemberSummary, GroupPartition } from '../api.ts';
+import { adminContextOf } from '../changes.ts';
 import { RefreshingCache } from '../clients/refreshing-cache.ts';
 import type { WebUiContext } from '../context.ts';
 import { DiagnosisCache } from '../doctor.ts';
@@ -85,6 +87,7 @@ export async function readGroupDetail(
         partitionCount: assignment.length,
       }),
     ),
+    isBlocked: (await activeGroupError(adminContextOf(context, client), info)) !== undefined,
     partitions: partitionDetails(context, info),
     logs: summary.topics
       .filter((topic) => states.some(({ name }) => name === topic))

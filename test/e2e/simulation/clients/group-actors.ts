@@ -17,8 +17,9 @@ import { type Answer, RETRY_MS, SimulatedClient } from './simulated-client.ts';
 
 const REQUEST_TIMEOUT_MS = 3000;
 const REBALANCE_TIMEOUT_MS = 4000;
-const SESSION_TIMEOUT_MS = 6000;
-const MAX_ABSENCE_MS = 3000;
+const SESSION_TIMEOUT_MS = 9000;
+/** Often longer than the grace period of a disconnected member. */
+const MAX_ABSENCE_MS = 8500;
 const PROTOCOL = 'range';
 
 /** The committed offset of a group, as all its members together know it. */

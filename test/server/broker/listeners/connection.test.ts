@@ -394,7 +394,7 @@ describe('limits', () => {
     connection.info.requestCount = 1;
     connection.closeWhenSent();
     stream.emit('close');
-    expect([connection.isConnected(), connection.info.closedByPeerMs]).toEqual([false, undefined]);
+    expect([connection.isConnected(), connection.info.isClosedByPeer]).toEqual([false, false]);
   });
 
   test('a port that is in use gives a clear error', async () => {

@@ -1,4 +1,4 @@
-/** Goal: a second KIP-848 member gets its partitions soon, unless the user or `--like-kafka` decides the intervals. */
+/** Goal: a KIP-848 group has Kafka's heartbeat, and is assigned at once unless the user or `--like-kafka` decides the interval. */
 import { expect, test } from 'vitest';
 import { lenienciesOf } from '../../../../src/common/configs/leniencies.ts';
 import { groupCoordinatorConfig } from '../../../../src/server/broker/groups/coordinator-config.ts';
@@ -18,14 +18,13 @@ function joinAll({ count = 2, broker = {}, group = {}, likeKafka = false }) {
 }
 
 test.each([
-  [{}, [500, 100, 'Reconciling']],
-  [{ count: 22 }, [500, 5000, 'Assigning']],
+  [{}, [5000, 5000, 'Reconciling']],
+  [{ count: 22 }, [5000, 5000, 'Assigning']],
   [{ likeKafka: true }, [5000, 5000, 'Assigning']],
-  [{ broker: { 'group.consumer.heartbeat.interval.ms': '5000' } }, [5000, 5000, 'Reconciling']],
-  [{ broker: { 'group.consumer.min.heartbeat.interval.ms': '1000' } }, [5000, 5000, 'Reconciling']],
+  [{ broker: { 'group.consumer.min.assignment.interval.ms': '500' } }, [5000, 5000, 'Assigning']],
   [{ group: { 'consumer.heartbeat.interval.ms': '6000' } }, [6000, 6000, 'Reconciling']],
-  [{ broker: { 'group.consumer.assignment.interval.ms': '1000' } }, [500, 500, 'Assigning']],
-  [{ group: { 'consumer.assignment.interval.ms': '1000' } }, [500, 500, 'Assigning']],
+  [{ broker: { 'group.consumer.assignment.interval.ms': '1000' } }, [5000, 5000, 'Assigning']],
+  [{ group: { 'consumer.assignment.interval.ms': '1000' } }, [5000, 5000, 'Assigning']],
 ])('with %j, the last two heartbeat intervals and the state are %j', (setup, expected) => {
   expect(joinAll(setup)).toEqual(expected);
 });

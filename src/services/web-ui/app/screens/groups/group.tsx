@@ -185,7 +185,7 @@ function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
   const reasonFor = (permission: Permission): string | undefined =>
     readOnlyReason.value ??
     deniedReason(group, permission) ??
-    (length > 0 ? `The group has ${pluralize(length, 'active member')}. Stop all consumers first.` : undefined);
+    (group.isBlocked ? `The group has ${pluralize(length, 'active member')}. Stop all consumers first.` : undefined);
   const unsupportedReason = isShareOrStreams(group)
     ? `Use kafka-${group.type.toLowerCase()}-groups --reset-offsets.`
     : undefined;
