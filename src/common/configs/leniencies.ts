@@ -46,20 +46,20 @@ const TABLE = {
     affectedClients: 'consumers with about 10,000 partitions, or with long metadata',
   },
   'first-rebalance': {
-    here: 'a new classic or streams group gets its partitions at once',
+    here: 'a new classic or streams group gets its partitions at once, so members that start together rebalance once more',
     kafka: 'waits 3 s for more members',
     affectedClients: 'tests that write right after a consumer has started at `latest`; short timeouts',
     properties: ['group.initial.rebalance.delay.ms'],
   },
   'disconnected-members': {
-    here: 'a joining member [removes dynamic members that have closed their connections](broker.md#dead-consumers-and-nodes)',
+    here: "a join, a clean shutdown and ottla's group commands [remove dynamic members that have closed their connections](broker.md#dead-consumers-and-nodes)",
     kafka: 'waits for their session timeout, usually 30 or 45 s',
     affectedClients: 'applications that exit without closing their consumer',
   },
   'consumer-assignment': {
-    here: 'a KIP-848 group of up to 20 members has a heartbeat of at most 500 ms, and is assigned at once, unless you set these intervals; librdkafka reconnects after a slower response',
-    kafka: 'has a heartbeat of 5 s, and assigns once a second',
-    affectedClients: 'programs that expect partitions right after a second member has started',
+    here: 'a KIP-848 group of up to 20 members is assigned at once, unless you set its assignment interval',
+    kafka: 'assigns once a second',
+    affectedClients: 'programs that expect partitions right after a restart of their consumer',
   },
   'share-assignment': {
     here: 'a member of a share group that waits for partitions is told to send its next heartbeat early, and new partitions are assigned at once',
@@ -67,7 +67,7 @@ const TABLE = {
     affectedClients: 'tests that write right after a share consumer has started; short timeouts',
   },
   'quick-groups': {
-    here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once',
+    here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once; a KIP-848 member that reconnects gets the response that it missed, and a heartbeat of 5 s',
     kafka: 'has a heartbeat of 5 s, assigns once a second, and resolves patterns every 10 s',
     affectedClients: 'tests with a second member or a new topic; short timeouts',
   },

@@ -219,7 +219,8 @@ export class DisconnectedMembers {
   }
 
   #onDisconnected(member: TrackedMember): void {
-    if (!this.#isRemovable(member)) return;
+    // A member that has come back before may close idle connections, or wait longer before each reconnect.
+    if (member.disconnectCount > 1 || !this.#isRemovable(member)) return;
     const { groupId, memberId } = member;
     const { disconnects, timer } = getOrInsert(this.#groups, groupId, () => ({
       disconnects: new Map(),
@@ -285,6 +286,7 @@ export class DisconnectedMembers {
     const ctx = this.#ctx;
     const { groupId, memberId, connection } = member;
     this.#groups.get(groupId)?.disconnects.delete(memberId);
+    this.#connections.delete(member);
     // The removal of another member may have converted the group.
     const group = findGroup(ctx, groupId);
     if (group instanceof ClassicGroup && group.pendingMembers.has(memberId)) {

@@ -74,11 +74,11 @@ export class MemberConnections {
   /** Drops the entries of former members. */
   prune(groupIds: Iterable<string> = this.#groups.keys()): void {
     for (const groupId of groupIds)
-      for (const member of this.#groups.get(groupId)?.values() ?? []) if (!this.isMember(member)) this.#delete(member);
+      for (const member of this.#groups.get(groupId)?.values() ?? []) if (!this.isMember(member)) this.delete(member);
   }
 
   close(): void {
-    for (const members of this.#groups.values()) for (const member of members.values()) this.#delete(member);
+    for (const members of this.#groups.values()) for (const member of members.values()) this.delete(member);
   }
 
   #add({ groupId, memberId }: MemberRequest, connection: MemberConnection): TrackedMember {
@@ -103,14 +103,14 @@ export class MemberConnections {
   #onClosed(member: TrackedMember, connection: MemberConnection): void {
     member.openConnections.delete(connection);
     member.wasClosedByBroker ||= connection.isClosedByPeer !== true;
-    if (!this.isMember(member)) this.#delete(member);
+    if (!this.isMember(member)) this.delete(member);
     else if (member.openConnections.size === 0 && !member.wasClosedByBroker) {
       member.disconnectCount++;
       this.#onDisconnected(member);
     }
   }
 
-  #delete({ groupId, memberId, openConnections }: TrackedMember): void {
+  delete({ groupId, memberId, openConnections }: TrackedMember): void {
     for (const stopWatching of openConnections.values()) stopWatching();
     const members = this.#groups.get(groupId);
     members?.delete(memberId);

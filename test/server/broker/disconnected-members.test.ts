@@ -1,5 +1,6 @@
 /** Goal: only a connection that the client closed of its own accord ends a session early, and the doctor notes it. */
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../../src/common/base/clock.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../src/common/protocol/messages/08-offset-commit.ts';
 import {
   findCoordinatorRequest,
@@ -10,6 +11,8 @@ import {
   consumerGroupHeartbeatResponse,
 } from '../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { ServerConnection } from '../../../src/server/broker/listeners/connection.ts';
+import { TICK_MS } from '../../../src/server/group-coordinator/disconnected-members.ts';
+import { ManualClock } from '../../support/clock.ts';
 import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
 import { skipTime } from '../../support/skip-time.ts';
 import { until } from '../../support/wait.ts';
@@ -22,8 +25,18 @@ function join(connection: KafkaConnection, memberId: string) {
   return connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, { ...fields, memberId });
 }
 
+/** Gives the timers of the grace periods a clock of their own. */
+function graceClock(): ManualClock {
+  const [manual, { schedule }] = [new ManualClock(), systemClock];
+  systemClock.schedule = (delayMs, run, isBackground) =>
+    delayMs === TICK_MS ? manual.schedule(delayMs, run) : schedule(delayMs, run, isBackground);
+  onTestFinished(() => void Object.assign(systemClock, { schedule }));
+  return manual;
+}
+
 async function withMember(likeKafka = false) {
   const { broker, connection } = await withTopic({ likeKafka });
+  const grace = graceClock();
   await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
   await until('the member has joined', async () => (await join(connection, 'first')).errorCode === 0);
   /** Ends the first member's connection, and tells whether a second member gets the partition with its join. */
@@ -32,10 +45,10 @@ async function withMember(likeKafka = false) {
     await connection.closed;
     const second = await connect(broker);
     await second.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
-    skipTime(1200);
+    grace.advance(1200);
     return (await join(second, 'second')).assignment?.topicPartitions.length === 1;
   };
-  return { broker, connection, isReplaced };
+  return { broker, connection, isReplaced, grace };
 }
 
 test('the doctor notes for a while that the application did not leave, and how long Kafka waits', async () => {
@@ -53,12 +66,22 @@ test('the doctor notes for a while that the application did not leave, and how l
   expect(await notes()).toEqual([]);
 });
 
+test('when the member was alive, the doctor says that its connection was lost, and does not blame it', async () => {
+  const { broker, isReplaced } = await withMember();
+  expect(await isReplaced()).toBe(true);
+  await join(await connect(broker), 'first');
+  const notes = (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
+  expect(notes).toMatchObject([{ severity: 'note', about: { group: 'g', client: 'raw' } }]);
+  expect(notes[0]?.sentence).toMatch(/lost its connection while it was running.* waits for session timeouts/);
+  expect(notes[0]?.sentence).not.toMatch(/did not leave|close the consumer/);
+});
+
 test.each([
   ['before the restarts', true],
   ['after the restarts', false],
   ['never', false],
 ])('when a record is written %s, restarts without leaving are a crash loop: %s', async (written, isCrashLoop) => {
-  let { broker, connection } = await withMember();
+  let { broker, connection, grace } = await withMember();
   await connection.send(offsetCommitRequest, offsetCommitResponse, 9, {
     groupId: 'g',
     memberId: 'first',
@@ -72,6 +95,7 @@ test.each([
     connection = await connect(broker);
     await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
     skipTime(5000);
+    grace.advance(5000);
     await join(connection, memberId);
   }
   if (written === 'after the restarts') await broker.produce('t', ['a']);
@@ -94,6 +118,13 @@ test.each([
   },
 );
 
+test('a member that has not lost all its connections outlasts the short grace period', async () => {
+  const { broker, isReplaced } = await withMember();
+  await (await connect(broker)).send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+  skipTime(10);
+  expect(await isReplaced()).toBe(false);
+});
+
 test('a client with the same id that fetches from another address does not extend the grace period', async () => {
   const { broker, isReplaced } = await withMember();
   const reads = vi.spyOn(ServerConnection.prototype, 'onBytesRead');
@@ -103,6 +134,20 @@ test('a client with the same id that fetches from another address does not exten
   for (const { info } of reads.mock.contexts as ServerConnection[])
     if (info.lastFetchMs >= 0) Object.assign(info, { remoteAddress: '127.0.0.2' });
   expect(await isReplaced()).toBe(true);
+});
+
+test.each([
+  ['a test broker', { keepAlive: false }, [100, 5000]],
+  ['a default broker', {}, [5000, 5000]],
+])("on %s, a reconnect leads to Kafka's heartbeat interval", async (_, options, expected) => {
+  const { broker, connection } = await withTopic(options);
+  await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+  await until('the member has joined', async () => (await join(connection, 'first')).errorCode === 0);
+  const before = await join(connection, 'first');
+  connection.socket.end();
+  await connection.closed;
+  const after = await join(await connect(broker), 'first');
+  expect([before, after].map(({ heartbeatIntervalMs }) => heartbeatIntervalMs)).toEqual(expected);
 });
 
 test('the member keeps its session when the broker closes the connection', async () => {

@@ -106,6 +106,16 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     expect(isMemberAfter(20_000)).toBe(true);
   });
 
+  test('keeps its session if it has come back before', () => {
+    const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
+    close();
+    const closeAgain = harness.connect();
+    heartbeat();
+    closeAgain();
+    joinSecond();
+    expect(isMemberAfter(20_000)).toBe(true);
+  });
+
   test('stays while another of its connections is open', () => {
     const { harness, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
     const closeSecondConnection = harness.connect();

@@ -8,6 +8,7 @@ import { type Broker, startBroker } from '../../../../src/index.ts';
 import { disabledReason, findChromium, openPage, startBrowser, untilSummary } from '../../../support/browser.ts';
 import { joinAlone } from '../../../support/joined-group.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
+import { joinAs } from '../../../support/killable-member.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { busyQueue } from '../../../support/share-queue.ts';
 
@@ -95,6 +96,23 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await see(page, /--group first-group$/);
       expect(page.errors).toEqual([]);
     }, 180_000);
+
+    test('a group whose only member was killed can be reset and deleted', async () => {
+      await broker.createTopic({ name: 'jobs-of-killed', records: ['a'] });
+      const member = await joinAs('consumer', broker.bootstrapServers, 'killed', 'jobs-of-killed');
+      const page = await openPage(browser, `${broker.url}/groups/killed`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      expect(await disabledReason(page, 'Delete')).toMatch(/^The group has 1 active member\./);
+      await member.kill();
+      const dialog = page.getByRole('dialog');
+      await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
+      await see(page, '1 record will be consumed again.');
+      await dialog.getByRole('button', { name: 'Reset offsets' }).click();
+      await untilSummary(page, /Members 0 ?Lag 1/);
+      for (const name of ['Delete', 'Delete group']) await page.getByRole('button', { name, exact: true }).click();
+      await dialog.waitFor({ state: 'detached' });
+      expect(page.errors).toEqual([]);
+    });
 
     test('buttons rebalance a group, expire a member and compact a topic', async () => {
       const records = ['old', 'new'].map((value) => ({ key: 'k', value }));
