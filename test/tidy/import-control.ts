@@ -22,7 +22,7 @@ export const MODULES: Readonly<Record<string, string>> = {
   client: 'network protocol records',
   http: 'client network security protocol type:broker/broker-view.ts type:broker/http-gateway.ts',
   inspect: 'client network protocol records type:broker/broker-view.ts type:broker/operations.ts npm:re2js',
-  operations: 'inspect client network protocol configs',
+  operations: 'inspect client network protocol configs type:broker/operations.ts',
   doctor: 'inspect http client network protocol records configs type:broker/broker-view.ts type:broker/faults/types.ts',
   'schema-registry': 'client network protocol records npm:re2js',
   cluster: 'operations inspect client network security protocol configs',

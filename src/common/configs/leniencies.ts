@@ -77,7 +77,7 @@ const TABLE = {
     affectedClients: 'Kafka Streams applications that lose the response to a heartbeat',
   },
   'short-fetch': {
-    here: 'a fetch waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
+    here: 'a fetch of version 11 or later waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
     kafka: 'waits as long as the client asks',
     affectedClients: 'tests that stop an idle consumer, which takes 5 s in kafkajs',
   },

@@ -110,6 +110,12 @@ export class Consumer {
     });
   }
 
+  /** A running member has a connection to its coordinator. One without counts as dead when the broker stops. */
+  async showAlive(): Promise<void> {
+    const member = { groupId: this.settings.groupId, memberId: this.memberId, generationId: this.generation };
+    if (this.memberId !== '') await this.#send('coordinator', 12, 3, member);
+  }
+
   disconnect(): void {
     if (this.settings.isChecked) for (const ledger of this.places.keys()) ledger.hasReconnected = true;
     for (const connection of this.#connections.values()) connection.close();

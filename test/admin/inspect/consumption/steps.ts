@@ -239,8 +239,10 @@ const forget: Step = async (it) => {
     ledger.isStartForgotten = ledger.committed === undefined;
   }
   for (const consumer of it.consumers) consumer.hasCommitted = false;
-  it.close();
+  if (it.stage.isCluster) it.close();
+  else for (const consumer of [...it.consumers, ...it.strangers]) await consumer.showAlive();
   await it.stage.forget(it.groupId);
+  it.close();
 };
 
 const moveLeader: Step = async (it) => {

@@ -169,7 +169,7 @@ test('the command rebalances a classic group, and expires its static member', as
 describe('the heartbeat of a test broker', () => {
   test.each<[StartBrokerOptions, number]>([
     [{}, 100],
-    [{ keepAlive: true }, 500],
+    [{ keepAlive: true }, 5000],
     [{ likeKafka: true }, 5000],
     [{ config: { 'group.consumer.heartbeat.interval.ms': 6000 } }, 6000],
     [{ config: { 'group.consumer.heartbeat.interval.ms': 20 } }, 20],
