@@ -9,7 +9,13 @@ import { completeJoinIfAllJoined } from './classic/rebalance.ts';
 import { newClassicGroupRecord } from './classic/stored-group.ts';
 import { type AnyGroup, expireSession, findGroup, identityOf } from './forced.ts';
 import type { MemberConnection } from './group-history.ts';
-import { MemberConnections, type MemberRequest, type MemberSource, type TrackedMember } from './member-connections.ts';
+import {
+  type HeartbeatKind,
+  MemberConnections,
+  type MemberRequest,
+  type MemberSource,
+  type TrackedMember,
+} from './member-connections.ts';
 import { groupSettingsOf } from './modern/settings.ts';
 import type { ShardContext } from './shard-context.ts';
 
@@ -19,6 +25,8 @@ export const RECONNECT_MS = 1200;
 const CLASSIC_HEARTBEAT_MS = 3000;
 /** An idle kafkajs sends its heartbeat only after a fetch, which waits this long. */
 const FETCH_WAIT_MS = 5000;
+/** librdkafka's `reconnect.backoff.max.ms`. */
+const MAX_BACKOFF_MS = 10_000;
 export const TICK_MS = 100;
 /** How many removed members of a shard are remembered, to recognize one that is alive. */
 const MAX_REMOVED_MEMBERS = 1000;
@@ -35,12 +43,11 @@ export interface RemovedMember {
   readonly sessionTimeoutMs: number;
 }
 
+/** What the other connections of a member's client show: it still runs, it has lost all of them, or nothing. */
+export type ClientSign = 'running' | 'lost-all' | 'none';
+
 export interface DisconnectedMembersOptions {
-  /**
-   * True when an open connection with the client id and address of this closed one is older than its end, or fetches.
-   * It may belong to another process.
-   */
-  isClientConnected(closed: MemberConnection): boolean;
+  clientSignOf(closed: MemberConnection, isSubscribedTo: (topic: string) => boolean): ClientSign;
   /** Called when a join has removed a member. */
   onRemoved(member: RemovedMember): void;
   /** Called when a removed member sends a request. */
@@ -52,9 +59,6 @@ export interface DisconnectedMembersOptions {
  * its session, as a static member does.
  */
 export type MemberLiveness = 'connected' | 'in-grace' | 'dead' | 'in-session';
-
-/** `resumed`: the first heartbeat after a reconnect. `reconnected`: any later one. */
-export type HeartbeatKind = 'regular' | 'resumed' | 'reconnected';
 
 interface Disconnect {
   readonly member: TrackedMember;
@@ -118,7 +122,7 @@ export class DisconnectedMembers {
       disconnect.hasSuccessor ||= isSuccessor;
     }
     // Otherwise the timer checks them. A check for each of many joins would take too long.
-    if (isChanged || this.#groups.get(groupId)?.timer.isSet === false) this.#removeAwaited(groupId);
+    if (isChanged) this.#removeAwaited(groupId);
     if (memberId !== '') this.track(request, source);
   }
 
@@ -126,14 +130,7 @@ export class DisconnectedMembers {
   onHeartbeat(request: MemberRequest & { readonly memberEpoch?: number }, source: MemberSource): HeartbeatKind {
     if (request.memberEpoch === 0) this.onJoin(request, source);
     else this.onRequest(request, source);
-    const member = this.#connections.get(request);
-    if (member === undefined) return 'regular';
-    const nowMs = this.#ctx.clock.monotonicMs();
-    const isResumed = member.disconnectCountAtHeartbeat < member.disconnectCount;
-    if (member.lastHeartbeatMs !== undefined) member.heartbeatGapMs = nowMs - member.lastHeartbeatMs;
-    member.lastHeartbeatMs = nowMs;
-    member.disconnectCountAtHeartbeat = member.disconnectCount;
-    return isResumed ? 'resumed' : member.disconnectCount > 0 ? 'reconnected' : 'regular';
+    return this.#connections.onHeartbeat(request);
   }
 
   /** Any request of a member shows that it is alive, even one with a stale generation. */
@@ -169,7 +166,8 @@ export class DisconnectedMembers {
     if (this.#connections.get(request)?.openConnections.size) return 'connected';
     const disconnect = this.#groups.get(request.groupId)?.disconnects.get(request.memberId);
     if (disconnect === undefined || !this.#isRemovable(request)) return 'in-session';
-    return this.#isGraceOver(disconnect, true) ? 'dead' : 'in-grace';
+    const graceMs = this.#graceMs(disconnect.member, true);
+    return disconnect.elapsedMs >= graceMs ? 'dead' : graceMs === Infinity ? 'in-session' : 'in-grace';
   }
 
   /** The groups that have a disconnected member. */
@@ -177,10 +175,10 @@ export class DisconnectedMembers {
     return [...this.#groups.keys()];
   }
 
-  /** The disconnected members of a group that have this liveness. */
-  membersIn(groupId: string, liveness: MemberLiveness): TrackedMember[] {
+  /** The disconnected members of a group that have one of these livenesses. */
+  membersIn(groupId: string, ...livenesses: MemberLiveness[]): TrackedMember[] {
     const disconnects = [...(this.#groups.get(groupId)?.disconnects.values() ?? [])];
-    return disconnects.map(({ member }) => member).filter((member) => this.livenessOf(member) === liveness);
+    return disconnects.map(({ member }) => member).filter((member) => livenesses.includes(this.livenessOf(member)));
   }
 
   /** Removes the dead members of a group without a join. `cause` completes the logged reason. */
@@ -209,7 +207,6 @@ export class DisconnectedMembers {
   /** Forgets former members and groups. */
   prune(): void {
     this.#connections.prune();
-    for (const groupId of this.#groups.keys()) this.#prune(groupId);
     for (const groupId of this.#exemptGroupIds) if (!this.#ctx.groups.has(groupId)) this.onGroupDeleted(groupId);
   }
 
@@ -220,7 +217,7 @@ export class DisconnectedMembers {
 
   #onDisconnected(member: TrackedMember): void {
     // A member that has come back before may close idle connections, or wait longer before each reconnect.
-    if (member.disconnectCount > 1 || !this.#isRemovable(member)) return;
+    if (member.hasReconnected || !this.#isRemovable(member)) return;
     const { groupId, memberId } = member;
     const { disconnects, timer } = getOrInsert(this.#groups, groupId, () => ({
       disconnects: new Map(),
@@ -234,8 +231,7 @@ export class DisconnectedMembers {
       // Without a connected member, nobody gains from a removal.
       if (this.#connections.hasConnectedMember(groupId)) this.#removeAwaited(groupId);
       else this.#prune(groupId);
-      if ([...disconnects.values()].some(({ member, elapsedMs }) => elapsedMs < this.#graceMs(member, FETCH_WAIT_MS)))
-        timer.set(this.#ctx.timers, TICK_MS, tick);
+      if (disconnects.size > 0) timer.set(this.#ctx.timers, TICK_MS, tick);
     };
     if (!timer.isSet) timer.set(this.#ctx.timers, TICK_MS, tick);
   }
@@ -249,17 +245,21 @@ export class DisconnectedMembers {
     this.#groups.delete(groupId);
   }
 
-  /** The time in which a running member reconnects, and sends its next heartbeat. */
-  #graceMs({ groupId, heartbeatGapMs }: TrackedMember, minIntervalMs: number): number {
+  /**
+   * The time in which the member, if it still runs, reconnects and sends its next heartbeat.
+   * @param hasEnded true when the application seems to have ended: its successor joins, or the user acts as if it had
+   */
+  #graceMs({ groupId, connection, heartbeatGapMs }: TrackedMember, hasEnded: boolean): number {
     const group = findGroup(this.#ctx, groupId);
+    const sign = this.#options.clientSignOf(connection, (topic) => group.isSubscribedTo(topic));
+    if (hasEnded && sign !== 'running') return RECONNECT_MS;
+    // A heartbeat of 100 ms makes librdkafka time out again while it connects, and back off more each time.
+    if (group.type === 'consumer' && this.#ctx.config.hasQuickHeartbeats && sign !== 'lost-all')
+      return sign === 'running' ? Infinity : RECONNECT_MS + MAX_BACKOFF_MS;
     const intervalMs = group instanceof ClassicGroup ? 0 : groupSettingsOf(this.#ctx, group).heartbeatIntervalMs;
-    return RECONNECT_MS + Math.max(minIntervalMs, intervalMs, heartbeatGapMs);
-  }
-
-  /** @param hasEnded true when the application seems to have ended: its successor joins, or the user acts as if it had */
-  #isGraceOver({ member, elapsedMs }: Disconnect, hasEnded: boolean): boolean {
-    if (elapsedMs < (hasEnded ? RECONNECT_MS : this.#graceMs(member, CLASSIC_HEARTBEAT_MS))) return false;
-    return elapsedMs >= this.#graceMs(member, FETCH_WAIT_MS) || !this.#options.isClientConnected(member.connection);
+    return (
+      RECONNECT_MS + Math.max(sign === 'running' ? FETCH_WAIT_MS : CLASSIC_HEARTBEAT_MS, intervalMs, heartbeatGapMs)
+    );
   }
 
   #isRemovable(request: MemberRequest): boolean {
@@ -273,8 +273,9 @@ export class DisconnectedMembers {
 
   #removeAwaited(groupId: string): void {
     for (const disconnect of this.#groups.get(groupId)?.disconnects.values() ?? []) {
-      const { member, isAwaited, hasSuccessor } = disconnect;
-      if (!isAwaited || !this.#isRemovable(member) || !this.#isGraceOver(disconnect, hasSuccessor)) continue;
+      const { member, elapsedMs, isAwaited, hasSuccessor } = disconnect;
+      if (!isAwaited || elapsedMs < RECONNECT_MS || !this.#isRemovable(member)) continue;
+      if (elapsedMs < this.#graceMs(member, hasSuccessor)) continue;
       const removed = this.#remove(member, 'another member joins');
       if (removed !== undefined) this.#options.onRemoved(removed);
     }

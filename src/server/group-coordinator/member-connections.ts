@@ -16,6 +16,9 @@ export interface MemberRequest {
 
 export type MemberSource = Pick<GroupRequestContext, 'connection' | 'channel'>;
 
+/** `resumed`: the first heartbeat after a reconnect. `reconnected`: any later one. */
+export type HeartbeatKind = 'regular' | 'resumed' | 'reconnected';
+
 export interface TrackedMember extends MemberRequest {
   /** The connection of its last request. */
   connection: MemberConnection;
@@ -23,9 +26,9 @@ export interface TrackedMember extends MemberRequest {
   readonly openConnections: Map<MemberConnection, () => void>;
   /** True when the broker has closed one of them since its last request. */
   wasClosedByBroker: boolean;
-  /** How often the client has closed all its connections, in total and until its last heartbeat. */
-  disconnectCount: number;
-  disconnectCountAtHeartbeat: number;
+  /** True when its client has closed or given up a connection, and has come back. */
+  hasReconnected: boolean;
+  heartbeatConnection: MemberConnection | undefined;
   /** The monotonic time of its last heartbeat; undefined from a join until the next one. */
   lastHeartbeatMs: number | undefined;
   /** The time between its last two heartbeats. Members of classic groups do not report their interval. */
@@ -63,12 +66,29 @@ export class MemberConnections {
   /** Records the connection of a request. The member need not be in the group yet. */
   track(request: MemberRequest, { connection, channel }: MemberSource): void {
     if (connection === undefined || channel === undefined) return;
-    const member = this.get(request) ?? this.#add(request, connection);
+    const known = this.get(request);
+    if (known?.openConnections.size === 0 && !known.wasClosedByBroker) known.hasReconnected = true;
+    const member = known ?? this.#add(request, connection);
     member.connection = connection;
     member.wasClosedByBroker = false;
     if (member.openConnections.has(connection)) return;
     const stopWatching = channel.onClose(() => this.#onClosed(member, connection));
     if (channel.isConnected()) member.openConnections.set(connection, stopWatching);
+  }
+
+  /** Records a heartbeat, after {@link track}. */
+  onHeartbeat(request: MemberRequest): HeartbeatKind {
+    const member = this.get(request);
+    if (member === undefined) return 'regular';
+    const { connection, heartbeatConnection: previous = connection } = member;
+    const nowMs = this.#ctx.clock.monotonicMs();
+    if (member.lastHeartbeatMs !== undefined) member.heartbeatGapMs = nowMs - member.lastHeartbeatMs;
+    member.lastHeartbeatMs = nowMs;
+    member.heartbeatConnection = connection;
+    // A busy broker may see the new connection before the end of the previous one.
+    const isResumed = previous !== connection && (previous.closedMs === undefined || previous.isClosedByPeer === true);
+    member.hasReconnected ||= isResumed;
+    return isResumed ? 'resumed' : member.hasReconnected ? 'reconnected' : 'regular';
   }
 
   /** Drops the entries of former members. */
@@ -91,8 +111,8 @@ export class MemberConnections {
       connection,
       openConnections: new Map(),
       wasClosedByBroker: false,
-      disconnectCount: 0,
-      disconnectCountAtHeartbeat: 0,
+      hasReconnected: false,
+      heartbeatConnection: undefined,
       lastHeartbeatMs: undefined,
       heartbeatGapMs: 0,
     };
@@ -104,10 +124,7 @@ export class MemberConnections {
     member.openConnections.delete(connection);
     member.wasClosedByBroker ||= connection.isClosedByPeer !== true;
     if (!this.isMember(member)) this.delete(member);
-    else if (member.openConnections.size === 0 && !member.wasClosedByBroker) {
-      member.disconnectCount++;
-      this.#onDisconnected(member);
-    }
+    else if (member.openConnections.size === 0 && !member.wasClosedByBroker) this.#onDisconnected(member);
   }
 
   delete({ groupId, memberId, openConnections }: TrackedMember): void {

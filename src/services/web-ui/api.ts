@@ -129,8 +129,8 @@ export interface GroupDetail extends GroupSummary {
   /** null for a classic group. */
   readonly epoch: number | null;
   readonly members: readonly GroupMemberSummary[];
-  /** True when members block a reset or a deletion. Dead members do not. */
-  readonly isBlocked: boolean;
+  /** Why members block a reset or a deletion; null when there are none, or only dead ones. */
+  readonly obstacle: 'connected' | 'in-session' | 'unknown' | null;
   readonly partitions: readonly GroupPartition[];
   /**
    * The data for the partition bars of its first `topics`, from the same snapshot as the rest, so that all panels

@@ -72,7 +72,7 @@ test('when the member was alive, the doctor says that its connection was lost, a
   await join(await connect(broker), 'first');
   const notes = (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
   expect(notes).toMatchObject([{ severity: 'note', about: { group: 'g', client: 'raw' } }]);
-  expect(notes[0]?.sentence).toMatch(/lost its connection while it was running.* waits for session timeouts/);
+  expect(notes[0]?.sentence).toMatch(/lost its connection while it was running.* keep their sessions/);
   expect(notes[0]?.sentence).not.toMatch(/did not leave|close the consumer/);
 });
 

@@ -25,7 +25,7 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     ['another client id, while its client has a connection,', ['other'], true, 6200],
   ] as const)('has its grace period when %s joins', (_, client, isClientConnected, graceMs) => {
     const { harness, close, joinSecond, isMemberAfter } = withMember(protocol);
-    harness.isClientConnected = isClientConnected;
+    if (isClientConnected) harness.clientSign = 'running';
     close();
     joinSecond(protocol, ...client);
     expect([isMemberAfter(graceMs - 1), isMemberAfter(1)]).toEqual([true, false]);
@@ -311,8 +311,8 @@ test('a stable group, and a shard that has moved away, are not checked', () => {
   const { harness, close, joinSecond } = withMember('classic');
   expect(harness.clock.timerCount).toBe(new Harness().clock.timerCount + 1);
   close();
-  harness.clock.advance(6200);
-  expect(harness.clock.timerCount).toBe(new Harness().clock.timerCount + 1);
+  harness.clock.advance(45_100);
+  expect(harness.clock.timerCount).toBe(new Harness().clock.timerCount);
   joinSecond().close();
   joinSecond();
   harness.coordinator.runtime.shutdown();

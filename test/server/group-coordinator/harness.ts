@@ -64,7 +64,7 @@ import { Writer } from '../../../src/common/protocol/writer.ts';
 import { groupCoordinatorConfig } from '../../../src/server/broker/groups/coordinator-config.ts';
 import { buildCoordinatorBatch } from '../../../src/server/coordinator-common/batch.ts';
 import type { CoordinatorRecord, TransactionProducer } from '../../../src/server/coordinator-common/types.ts';
-import type { RemovedMember } from '../../../src/server/group-coordinator/disconnected-members.ts';
+import type { ClientSign, RemovedMember } from '../../../src/server/group-coordinator/disconnected-members.ts';
 import type { GroupCoordinatorConfig } from '../../../src/server/group-coordinator/group-config.ts';
 import { GroupCoordinator } from '../../../src/server/group-coordinator/group-coordinator.ts';
 import type { MemberConnection } from '../../../src/server/group-coordinator/group-history.ts';
@@ -151,7 +151,7 @@ export class GroupHarness {
   /** The connection of the next requests. */
   connection: MemberConnection | undefined;
   channel: GroupRequestContext['channel'];
-  isClientConnected = false;
+  clientSign: ClientSign = 'none';
   readonly aliveMembers: RemovedMember[] = [];
   readonly removedMembers: RemovedMember[] = [];
   readonly #uncommitted: Uncommitted[] = [];
@@ -188,7 +188,7 @@ export class GroupHarness {
       persister: this.shareState.coordinator,
       endOffsets: (_topic, partitions, done) => done(new Map(partitions.map((index) => [index, this.endOffset]))),
       disconnectedMembers: {
-        isClientConnected: () => this.isClientConnected,
+        clientSignOf: () => this.clientSign,
         onAlive: (member) => this.aliveMembers.push(member),
         onRemoved: (member) => this.removedMembers.push(member),
       },

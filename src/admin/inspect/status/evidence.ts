@@ -85,6 +85,7 @@ export function* evidenceOf(
               committer,
               reconnections,
               deletedTopics,
+              removableIds: history.removableIds,
               allowsControl: history.allowsControl,
             },
       watchedSinceMs: null,

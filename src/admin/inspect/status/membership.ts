@@ -251,6 +251,7 @@ export function deadMemberStatus(
     assigned.length === 0
       ? 'A rebalance waits for it'
       : `${plural(assigned.length, 'Its partition is', 'Its partitions are')} not consumed`;
+  const isRemovable = evidence.history?.removableIds?.includes(member.memberId);
   const groupArgs = groupId.startsWith('-') ? ['--', groupId] : [groupId];
   const expire = ['force', 'expire-member', '--member-id', member.memberId, ...groupArgs];
   return {
@@ -260,7 +261,7 @@ export function deadMemberStatus(
     sinceMs,
     client: member.clientId,
     topics: messages.topicsOf(assigned),
-    sentence: `${messages.groupText(evidence)} has a dead member: the connections of ${messages.clientText(member)} closed ${messages.agoText(nowMs - sinceMs)}. ${effect} until its session expires.`,
+    sentence: `${messages.groupText(evidence)} has a dead member: the connections of ${messages.clientText(member)} closed ${messages.agoText(nowMs - sinceMs)}. ${effect} until ${isRemovable ? 'the application starts again, or ' : ''}its session expires.`,
     evidence: [
       ...(dead.length > 1 ? [`${formatCount(dead.length)} members are dead`] : []),
       ...(assigned.length === 0 ? [] : [formatList(assigned, nameOfPartition)]),

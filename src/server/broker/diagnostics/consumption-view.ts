@@ -98,6 +98,8 @@ export interface CoordinatedGroup extends GroupHistory {
   })[];
   /** For members whose connection has closed: when their client last connected to the coordinator. */
   readonly reconnections: readonly (Client & { readonly timeMs: number })[];
+  /** The members that a restart of their application removes. Brokers before release 0.9.0 do not report them. */
+  readonly removableIds?: readonly string[] | undefined;
   /** True when the coordinator accepts `ottla force`. Brokers before release 0.9.0 do not report it. */
   readonly allowsControl?: boolean | undefined;
 }
@@ -206,7 +208,10 @@ function coordinatedGroup(
     const key = `${host} ${clientId}`;
     if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0)) newest.set(key, { clientId, host, timeMs });
   }
-  return [{ ...history, commits, reconnections: [...newest.values()], allowsControl }];
+  const removableIds = shard.disconnectedMembers
+    ?.membersIn(groupId, 'dead', 'in-grace')
+    .map(({ memberId }) => memberId);
+  return [{ ...history, commits, reconnections: [...newest.values()], removableIds, allowsControl }];
 }
 
 function fetchHistoriesOf(

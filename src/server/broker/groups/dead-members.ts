@@ -18,8 +18,8 @@ export interface DeadMembersInput {
   readonly isDryRun: boolean;
 }
 
-/** Why the members of a group stay: one has a connection, or one has none but keeps its session. */
-export type MembersObstacle = 'connected' | 'in-session';
+/** Why the members of a group stay: one has a connection, one has none but keeps its session, or the leniency is off. */
+export type MembersObstacle = 'connected' | 'in-session' | 'unknown';
 
 /** Runs a change on the shard of a group, and resolves when its records are replicated. */
 function changeShard({ runtime }: GroupCoordinator, groupId: string, change: (shard: GroupShard) => void) {
@@ -47,12 +47,10 @@ export async function removeDeadMembers(
 ): Promise<MembersObstacle | null> {
   for (;;) {
     const shard = coordinator.runtime.stateFor(groupId);
-    const livenesses = new Set(
-      Array.from(
-        findGroup(shard, groupId).members.keys(),
-        (memberId) => shard.disconnectedMembers?.livenessOf({ groupId, memberId }) ?? 'connected',
-      ),
-    );
+    const { disconnectedMembers } = shard;
+    if (disconnectedMembers === undefined) return 'unknown';
+    const memberIds = [...findGroup(shard, groupId).members.keys()];
+    const livenesses = new Set(memberIds.map((memberId) => disconnectedMembers.livenessOf({ groupId, memberId })));
     if (livenesses.has('connected')) return 'connected';
     if (livenesses.has('in-session')) return 'in-session';
     if (isDryRun) return null;

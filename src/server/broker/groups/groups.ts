@@ -1,7 +1,6 @@
 import { OFFSETS_TOPIC } from '../../../common/base/internal-topics.ts';
 import type { DisconnectedMembersOptions } from '../../group-coordinator/disconnected-members.ts';
 import { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
-import type { MemberConnection } from '../../group-coordinator/group-history.ts';
 import type { EndOffsetsFetcher, GroupMetadataView } from '../../group-coordinator/types.ts';
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import { type MetadataImage, RESOURCE_GROUP } from '../../metadata/metadata-image.ts';
@@ -11,6 +10,7 @@ import type { NodeContext } from '../config/node-context.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import { groupCoordinatorConfig } from './coordinator-config.ts';
+import { RunningClients } from './running-clients.ts';
 
 export interface GroupsDependencies {
   readonly coordinators: CoordinatorHost;
@@ -30,6 +30,8 @@ export class Groups {
     { coordinators, persister, endOffsets, listeners, removalListener }: GroupsDependencies,
   ) {
     this.#metadata = new ImageView(loader);
+    const clients = new RunningClients(() => listeners.connections());
+    listeners.onConnectionClosed = (connection) => clients.onClosed(connection);
     this.coordinator = new GroupCoordinator({
       clock,
       random,
@@ -37,7 +39,7 @@ export class Groups {
       persister,
       endOffsets,
       disconnectedMembers: leniencies.has('disconnected-members')
-        ? { ...removalListener, isClientConnected: (closed) => isClientConnected(listeners, closed) }
+        ? { ...removalListener, clientSignOf: (...query) => clients.signOf(...query) }
         : undefined,
       config: groupCoordinatorConfig(config, leniencies),
       metadata: this.#metadata,
@@ -57,14 +59,6 @@ export class Groups {
     if (changes.deletedTopics.size === 0) return;
     this.coordinator.onTopicsDeleted([...changes.deletedTopics.values()].map(({ id, name }) => ({ id, name })));
   }
-}
-
-function isClientConnected(listeners: Listeners, { clientId, remoteAddress, closedMs = 0 }: MemberConnection): boolean {
-  for (const { info } of listeners.connections()) {
-    const isSameClient = info.clientId === clientId && info.remoteAddress === remoteAddress;
-    if (isSameClient && (info.lastFetchMs >= 0 || info.connectedMs < closedMs)) return true;
-  }
-  return false;
 }
 
 /** The cluster's metadata in the form that the coordinator needs. */

@@ -11,7 +11,6 @@ import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { type FrameHandler, ServerConnection } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
-import type { ClosedConsumers } from './fetch-history.ts';
 import { fourLetterResponse } from './four-letter-commands.ts';
 import type { HttpAcceptorFunction } from './http-stream.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
@@ -126,7 +125,7 @@ export interface ListenerOptions {
   /** True to respond to ZooKeeper's four-letter health checks. */
   readonly servesFourLetterCommands?: boolean | undefined;
   readonly problems: ClientProblems;
-  readonly closedConsumers?: ClosedConsumers;
+  readonly onConnectionClosed?: (info: ConnectionInfo) => void;
   /** Set when the listener speaks TLS. */
   readonly tlsAcceptor?: TlsAcceptor | undefined;
   readonly clock: Clock;
@@ -314,7 +313,7 @@ export class Listener {
       onClosed: (closed: ServerConnection) => {
         this.#connections.delete(closed);
         info.closedMs = this.#options.clock.nowMs();
-        this.#options.closedConsumers?.add(info);
+        this.#options.onConnectionClosed?.(info);
         // A client that got past bootstrapping can reach the advertised address.
         if (info.isPastBootstrap) this.#options.problems.withdraw('unreachable-address', info);
         this.#options.quotas.release(info.remoteAddress);

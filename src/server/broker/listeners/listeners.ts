@@ -98,6 +98,7 @@ export class Listeners {
   /** The problems of clients that only this broker can see. */
   readonly problems: ClientProblems;
   readonly closedConsumers = new ClosedConsumers();
+  onConnectionClosed: ((info: ConnectionInfo) => void) | undefined;
   readonly clientQuotas: ClientQuotas;
   /** The limits on the rate of new connections, by the name of the listener. */
   readonly acceptThrottles = new Map<string, AcceptThrottle>();
@@ -131,7 +132,10 @@ export class Listeners {
     this.#listeners = options.listeners.map((info) => {
       const isInterBrokerOnly = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = {
-        closedConsumers: this.closedConsumers,
+        onConnectionClosed: (info: ConnectionInfo) => {
+          this.closedConsumers.add(info);
+          this.onConnectionClosed?.(info);
+        },
         listen,
         quotas: this.#quotas[info.type],
         memory,

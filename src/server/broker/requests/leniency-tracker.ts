@@ -77,7 +77,7 @@ export class LeniencyTracker {
   onRemovedMemberAlive({ groupId: group, connection }: RemovedMember): void {
     const { problems } = this.#options;
     const describe = (): string =>
-      `lost its connection while it was running, and ottla removed it from group ${quoteName(group)}. That can cause duplicates and a failed commit. This group now waits for session timeouts, as on Apache Kafka`;
+      `lost its connection while it was running, and ottla removed it from group ${quoteName(group)}, which can cause duplicates and a failed commit. Until the group is deleted or the broker restarts, its disconnected members keep their sessions`;
     const [client, subject] = [identityOf(connection), { group, leniency: 'disconnected-members' }] as const;
     problems.withdraw('relies-on-kindness', connection, subject);
     problems.record('relies-on-kindness', client, connection.clientId, describe, {

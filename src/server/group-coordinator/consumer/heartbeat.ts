@@ -8,7 +8,7 @@ import type {
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
-import type { HeartbeatKind } from '../disconnected-members.ts';
+import type { HeartbeatKind } from '../member-connections.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';

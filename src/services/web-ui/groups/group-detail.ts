@@ -4,7 +4,7 @@ import { topicsOfGroup } from '../../../admin/inspect/consumption/consumption.ts
 import { subcommandLine } from '../../../admin/inspect/format.ts';
 import type { GroupInfo } from '../../../admin/inspect/groups.ts';
 import { STATUS_RULE_NAMES } from '../../../admin/inspect/status/kinds.ts';
-import { activeGroupError } from '../../../admin/operations/active-groups.ts';
+import { obstacleOf } from '../../../admin/operations/active-groups.ts';
 import { includesOperation } from '../../../client/diagnostics/authorized-operations.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
@@ -87,7 +87,7 @@ export async function readGroupDetail(
         partitionCount: assignment.length,
       }),
     ),
-    isBlocked: (await activeGroupError(adminContextOf(context, client), info)) !== undefined,
+    obstacle: await obstacleOf(adminContextOf(context, client), info),
     partitions: partitionDetails(context, info),
     logs: summary.topics
       .filter((topic) => states.some(({ name }) => name === topic))

@@ -108,8 +108,8 @@ describe.concurrent('a group with a killed member', () => {
   });
 
   for (const [other, instanceId, hint] of [
-    ['connected', undefined, 'Stop them first.'],
-    ['static', 'worker', 'They are not connected. Try again when their sessions have expired.'],
+    ['connected', undefined, 'Stop the running ones first.'],
+    ['static', 'worker', 'They are not connected, but one stays until its session expires'],
   ] as const) {
     test(`keeps all members when another one is ${other}`, async (context) => {
       const { ottla, member, memberIds } = await setUp(context);
@@ -128,7 +128,7 @@ describe.concurrent('a group with a killed member', () => {
   test('is not reset with likeKafka', async (context) => {
     const { ottla, member } = await setUp(context, { likeKafka: true, config: {} });
     await (await member('consumer')).kill();
-    expect(await ottla(RESET)).toMatchObject({ code: 1, stderr: expect.stringContaining('has 1 member') });
+    expect(await ottla(RESET)).toMatchObject({ code: 1, stderr: expect.stringContaining('A killed member stays') });
   });
 
   for (const allowControl of [false, true]) {
@@ -139,6 +139,7 @@ describe.concurrent('a group with a killed member', () => {
       const hinted = async () =>
         (await broker().doctor()).filter(({ rule }) => rule === 'member-dead' || rule === 'fault');
       await until('the member counts as dead', async () => (await hinted()).length === 2);
+      expect(JSON.stringify(await hinted())).toContain('until the application starts again');
       const commands = (await hinted()).flatMap(({ command }) => command ?? []);
       expect(commands).toHaveLength(allowControl ? 2 : 0);
       expect((await ottla('groups g')).stdout.includes('force expire-member')).toBe(allowControl);

@@ -16,9 +16,10 @@ function setUp(hasQuickHeartbeats = true, membership = {}) {
   return {
     harness,
     reconnect(closer = 'client') {
-      close(closer);
+      if (closer !== 'nobody') close(closer);
       close = harness.connect();
     },
+    close: () => close(),
     /** As librdkafka, it reports its partitions only to acknowledge an assignment. */
     heartbeat(memberEpoch: number, owned?: number[]) {
       close.use();
@@ -46,11 +47,35 @@ test('a member gets the epoch and the partitions of a lost response again, once 
   expect(heartbeat(2).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH);
 });
 
-test('a member learns of a revocation whose response was lost', () => {
+test.each([
+  ['running', 'other', 40_000, true],
+  ['running', 'client', 40_000, true],
+  ['none', 'other', 11_200, false],
+  ['lost-all', 'other', 4200, false],
+  ['none', 'client', 1200, false],
+] as const)(
+  'with the sign %s, when "%s" joins, a member has %d ms, and then stays: %s',
+  (sign, clientId, graceMs, stays) => {
+    const { harness, close } = setUp();
+    harness.clientSign = sign;
+    close();
+    harness.connect(clientId);
+    PROTOCOLS.consumer(harness, 'b');
+    const results = [graceMs - 1, 1].map((timeMs) => {
+      harness.clock.advance(timeMs);
+      return harness.has('a');
+    });
+    expect(results).toEqual([true, stays]);
+    const { disconnectedMembers } = harness.coordinator.runtime.stateFor(groupId);
+    expect(disconnectedMembers?.livenessOf({ groupId, memberId: 'a' })).toBe('in-session');
+  },
+);
+
+test.each(['client', 'nobody'])('a member learns of a lost revocation when %s has closed its connection', (closer) => {
   const { heartbeat, reconnect, join } = setUp();
   join('b');
   const { partitions } = heartbeat(2);
-  reconnect();
+  reconnect(closer);
   expect(partitions).toHaveLength(2);
   expect(heartbeat(2)).toMatchObject({ memberEpoch: 2, partitions });
 });

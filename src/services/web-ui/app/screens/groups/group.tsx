@@ -182,10 +182,12 @@ function GroupStats({ group }: { readonly group: GroupDetail }): JSX.Element {
 function Actions({ group }: { readonly group: GroupDetail }): JSX.Element {
   const dialog = useDialog<'move' | 'delete'>();
   const { length } = group.members;
+  const membersReason =
+    group.obstacle === 'in-session'
+      ? 'A member that is not connected stays until its session expires.'
+      : `The group has ${pluralize(length, 'active member')}. Stop all consumers first.`;
   const reasonFor = (permission: Permission): string | undefined =>
-    readOnlyReason.value ??
-    deniedReason(group, permission) ??
-    (group.isBlocked ? `The group has ${pluralize(length, 'active member')}. Stop all consumers first.` : undefined);
+    readOnlyReason.value ?? deniedReason(group, permission) ?? (group.obstacle ? membersReason : undefined);
   const unsupportedReason = isShareOrStreams(group)
     ? `Use kafka-${group.type.toLowerCase()}-groups --reset-offsets.`
     : undefined;
