@@ -100,6 +100,7 @@ export class DelayingProxy {
   readonly #options: ProxyOptions;
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
+  readonly #clientIdsBySocket = new WeakMap<Socket, string>();
   readonly #replacements: [Buffer, Buffer][] = [];
   #events: { readonly name: ApiName | 'connect'; readonly depth: number; isProbe?: boolean }[] = [];
   /** The length of the longest chain whose last response has reached the client. */
@@ -149,6 +150,13 @@ export class DelayingProxy {
     return { roundTrips: rounds.length + probeCount, connections, requests, trace: lines.join('\n') };
   }
 
+  /** Closes all connections that have sent this client id, as a port forward does when it restarts. Returns their number. */
+  dropConnectionsOf(clientId: string): number {
+    const sockets = [...this.#sockets].filter((socket) => this.#clientIdsBySocket.get(socket) === clientId);
+    for (const socket of sockets) socket.destroy();
+    return sockets.length;
+  }
+
   async close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
@@ -169,7 +177,9 @@ export class DelayingProxy {
       const [apiKey, version] = [frame.readInt16BE(0), frame.readInt16BE(2)];
       const depth = Math.max(connectEvent.depth, this.#completedDepth) + 1;
       connectEvent.isProbe = false;
-      this.clientIds.add(frame.toString('utf8', 10, 10 + frame.readInt16BE(8)));
+      const clientId = frame.toString('utf8', 10, 10 + frame.readInt16BE(8));
+      this.clientIds.add(clientId);
+      this.#clientIdsBySocket.set(client, clientId);
       events.push({ name: apiNames.get(apiKey) as ApiName, depth });
       pending.set(frame.readInt32BE(4), {
         apiKey,
