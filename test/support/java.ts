@@ -15,8 +15,11 @@ export async function linesOf(command: string, args: string[]): Promise<string[]
 /** Short runs need neither the C2 compiler nor a parallel garbage collector. */
 export const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 
-/** The options of `java` for a program with the libraries of Apache Kafka. They are there once its script has run. */
-export const WITH_KAFKA_LIBRARIES = [...FAST_JVM, '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
+/** The class path of Apache Kafka's libraries. They are there once its script has run. */
+export const KAFKA_LIBRARIES = join(kafkaHome, 'libs/*');
+
+/** The options of `java` for a program with these libraries. */
+export const WITH_KAFKA_LIBRARIES = [...FAST_JVM, '-Dlog4j2.level=OFF', '-cp', KAFKA_LIBRARIES];
 
 let libraries: Promise<unknown> | undefined;
 
