@@ -25,6 +25,7 @@ import { failoverTimes } from './failover.ts';
 import { costOfFaults } from './faults.ts';
 import { idleCluster } from './idle/cluster.ts';
 import { hugeBroker } from './idle/huge.ts';
+import { idleMembers } from './idle/members.ts';
 import { idleBroker } from './idle/one-broker.ts';
 import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
@@ -73,6 +74,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   latency: endToEndLatency,
   partitions: manyPartitions,
   idle: idleBroker,
+  'idle-members': idleMembers,
   huge: hugeBroker,
   restart: restartTimes,
   connections: manyConnections,
@@ -110,7 +112,7 @@ const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.k
 
 If Go is installed, the groups start, memory and cpu also measure franz-go's kfake.
 With BENCH_AGAINST=DIR, these groups compare with another built clone of ottla:
-main-uses, compose, tools, requests, produce, consume, distant, restart, first-screen, flow and leftover-groups.
+main-uses, compose, tools, requests, produce, consume, distant, idle-members, restart, first-screen, flow and leftover-groups.
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */
