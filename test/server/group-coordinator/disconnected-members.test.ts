@@ -1,6 +1,7 @@
 /** Goal: a joining member does not wait for one that has closed its connections, and no other member loses its session. */
 import { describe, expect, test } from 'vitest';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
+import { removeDeadMembers, removeDeadMembersAtShutdown } from '../../../src/server/broker/groups/dead-members.ts';
 import { groupId, Harness, PROTOCOLS, type Protocol, SESSION, withMember } from './connected-harness.ts';
 import { joinRequest, joinWithId, ROUND_ROBIN, stateOf } from './members.ts';
 
@@ -362,4 +363,164 @@ test('a rejected member is forgotten, and does not count as waiting', () => {
   close();
   harness.clock.advance(5000);
   expect(harness.removedMembers).toEqual([]);
+});
+
+test('a member keeps its session when the broker has closed one of its connections, and the client the other', () => {
+  const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember('classic');
+  const closeOther = harness.connect();
+  heartbeat();
+  close('broker');
+  closeOther();
+  joinSecond();
+  expect(isMemberAfter(20_000)).toBe(true);
+});
+
+test('the successor of a member has the address of its last request', () => {
+  const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember('classic');
+  const closeOther = harness.connect('client', '127.0.0.2');
+  heartbeat();
+  close();
+  closeOther();
+  joinSecond('classic', 'client', '127.0.0.2');
+  expect(isMemberAfter(1200)).toBe(false);
+});
+
+test('a member of a stable group stays while nobody joins, although another one is connected', () => {
+  const harness = new Harness();
+  const close = harness.connect();
+  const first = PROTOCOLS.share(harness, 'first');
+  harness.connect();
+  PROTOCOLS.share(harness, 'second');
+  close();
+  harness.clock.advance(20_000);
+  expect(harness.has(first.memberId)).toBe(true);
+});
+
+test('a join removes the members of a rebalance in which all are disconnected', () => {
+  const { harness, close, joinSecond, isMemberAfter } = withMember('consumer');
+  const second = joinSecond();
+  close();
+  second.close();
+  harness.clock.advance(20_000);
+  harness.connect('other');
+  PROTOCOLS.consumer(harness, 'third');
+  expect([isMemberAfter(0), harness.has('second')]).toEqual([false, false]);
+});
+
+test('a group keeps its sessions after the periodic cleanup, once a removed member was alive', () => {
+  const harness = new Harness({ offsetsRetentionCheckIntervalMs: 1000 });
+  const { close, joinSecond, heartbeat } = withMember('consumer', null, harness);
+  close();
+  const second = joinSecond();
+  harness.clock.advance(1200);
+  harness.connect();
+  heartbeat();
+  harness.clock.advance(1000);
+  second.close();
+  PROTOCOLS.consumer(harness, 'third');
+  harness.clock.advance(20_000);
+  expect(harness.has('second')).toBe(true);
+});
+
+test('only the last 1000 removed members are remembered', () => {
+  const harness = new Harness();
+  const members = Array.from({ length: 1002 }, (_, i) => {
+    const close = harness.connect();
+    const member = PROTOCOLS.consumer(harness, `member-${i}`);
+    close();
+    harness.clock.advance(1200);
+    return member;
+  });
+  const aliveCounts = members.slice(0, 2).map(({ heartbeat }) => {
+    heartbeat();
+    return harness.aliveMembers.length;
+  });
+  expect(aliveCounts).toEqual([0, 1]);
+});
+
+describe('without a join', () => {
+  const remove = ({ clock, coordinator }: Harness, isDryRun = false) =>
+    removeDeadMembers(clock, coordinator, { groupId, isDryRun });
+  const shutDown = ({ clock, coordinator }: Harness) => removeDeadMembersAtShutdown(clock, coordinator);
+
+  /** Moves the clock in ticks, and returns the result, or `pending`. */
+  async function resultAfter<T>({ clock }: Harness, timeMs: number, promise: Promise<T>) {
+    for (let elapsedMs = 0; elapsedMs < timeMs; elapsedMs += 100) {
+      await new Promise(setImmediate);
+      clock.advance(100);
+    }
+    return Promise.race([promise, new Promise((resolve) => setImmediate(resolve, 'pending'))]);
+  }
+
+  test('a member that comes back in its grace period blocks the removal', async () => {
+    const { harness, close, heartbeat, isMemberAfter } = withMember('classic');
+    close();
+    const removal = remove(harness);
+    expect(await resultAfter(harness, 1100, removal)).toBe('pending');
+    harness.connect();
+    heartbeat();
+    expect([await resultAfter(harness, 100, removal), isMemberAfter(0)]).toEqual(['connected', true]);
+  });
+
+  test('a request on a closed connection does not make its member connected', async () => {
+    const { harness, close, heartbeat } = withMember('classic');
+    close();
+    heartbeat();
+    expect(await remove(harness, true)).not.toBe('connected');
+  });
+
+  test('a disconnected member keeps its session once a removed one was alive', async () => {
+    const { harness, close, joinSecond, heartbeat } = withMember('consumer');
+    close();
+    harness.clock.advance(1200);
+    joinSecond().close();
+    harness.connect();
+    heartbeat();
+    expect(await remove(harness, true)).toBe('in-session');
+  });
+
+  test('a removal ends when it is replicated', async () => {
+    const { harness, close } = withMember('consumer');
+    close();
+    harness.commitsAtOnce = false;
+    const removal = remove(harness);
+    expect(await resultAfter(harness, 1500, removal)).toBe('pending');
+    harness.commit();
+    expect(await removal).toBeNull();
+  });
+
+  test('a shutdown does not wait when no group has members', async () => {
+    const harness = new Harness();
+    expect(await resultAfter(harness, 0, shutDown(harness))).toBeUndefined();
+  });
+
+  test('a shutdown removes a member whose connection closes as it begins', async () => {
+    const { harness, close, isMemberAfter } = withMember('consumer');
+    const shutdown = shutDown(harness);
+    close();
+    expect([await resultAfter(harness, 1500, shutdown), isMemberAfter(0)]).toEqual([undefined, false]);
+  });
+
+  test('a shutdown does not wait for a long grace period', async () => {
+    const { harness, close, isMemberAfter } = withMember('consumer');
+    harness.isClientConnected = true;
+    close();
+    expect([await resultAfter(harness, 1500, shutDown(harness)), isMemberAfter(0)]).toEqual([undefined, true]);
+  });
+
+  test('a shutdown does not wait for replicas that are gone', async () => {
+    const { harness, close } = withMember('consumer');
+    close();
+    harness.commitsAtOnce = false;
+    expect(await resultAfter(harness, 2000, shutDown(harness))).toBeUndefined();
+  });
+
+  test('a shutdown does not store a member that has no assignment yet', async () => {
+    const { harness, close } = withMember('classic');
+    close();
+    harness.connect('other');
+    const { memberId } = joinWithId(harness);
+    await resultAfter(harness, 1500, shutDown(harness));
+    expect(new Harness({}, harness.log).has(memberId)).toBe(false);
+  });
 });

@@ -3,8 +3,20 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, type TestContext, test } from 'vitest';
+import { planGroupDeletion } from '../../../../src/admin/operations/delete-groups.ts';
+import type { AdminContext } from '../../../../src/admin/operations/outcome.ts';
+import { applyReset } from '../../../../src/admin/operations/reset-group.ts';
+import { parseHostPort } from '../../../../src/client/connections/bootstrap.ts';
+import { KafkaClient } from '../../../../src/client/index.ts';
+import { systemClock } from '../../../../src/common/base/clock.ts';
+import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../../../src/common/protocol/messages/14-sync-group.ts';
+import { httpConnectOptionsOf } from '../../../../src/http/client.ts';
 import { type StartBrokerOptions, startBroker } from '../../../../src/index.ts';
+import { adminContextOf } from '../../../../src/services/web-ui/changes.ts';
+import type { WebUiContext } from '../../../../src/services/web-ui/context.ts';
+import { planResetFromBody } from '../../../../src/services/web-ui/groups/offset-reset.ts';
+import { EventReader } from '../../../services/web-ui/event-reader.ts';
 import { type GroupProtocol, joinAs, sendJoinGroup } from '../../../support/killable-member.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { removeTempDir } from '../../../support/processes.ts';
@@ -12,6 +24,11 @@ import { connectTo } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
 
 const RESET = 'groups reset g -t t --to start -y';
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': true,
+  'offsets.topic.num.partitions': 1,
+};
 
 async function setUp({ onTestFinished }: TestContext, options: StartBrokerOptions = {}) {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-'));
@@ -33,6 +50,11 @@ async function setUp({ onTestFinished }: TestContext, options: StartBrokerOption
       joinAs(protocol, broker.bootstrapServers, groupId, 't', instanceId),
     memberIds: async (groupId = 'g'): Promise<string[]> =>
       (await overview(groupId)).members.map(({ memberId }: { memberId: string }) => memberId),
+    async client() {
+      const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
+      onTestFinished(() => client.close());
+      return client;
+    },
     async restart() {
       await broker.close();
       broker = await start();
@@ -124,6 +146,65 @@ describe.concurrent('a group with a killed member', () => {
       expect([await memberIds(), await memberIds('dead')].map(({ length }) => length)).toEqual([2, 1]);
     });
   }
+
+  test('is not blocked in the web UI, unlike a group with a live one', async (context) => {
+    const { member, broker } = await setUp(context);
+    await member('consumer', 'live');
+    await (await member('consumer')).kill();
+    for (const [groupId, isBlocked] of Object.entries({ g: false, live: true })) {
+      const stream = await EventReader.open(`${broker().url}/_/groups/${groupId}/live`);
+      expect(await stream.next('group').finally(() => stream.close())).toMatchObject({ isBlocked });
+    }
+  });
+
+  test('is deleted by the web UI of another broker', async (context) => {
+    const { member, broker, client } = await setUp(context);
+    await (await member('consumer')).kill();
+    const admin = await client();
+    const route = await httpConnectOptionsOf(admin);
+    const target = { address: parseHostPort(broker().bootstrapServers), route, clock: systemClock };
+    const other = { broker: { node: { nodeId: 99 } }, httpTargetOf: () => target } as unknown as WebUiContext;
+    const plan = await planGroupDeletion(adminContextOf(other, admin), ['g']);
+    expect(await plan.apply()).toMatchObject([{ outcome: 'done' }]);
+  });
+
+  test('blocks a change on a broker that does not know the removal', async (context) => {
+    const { member, client } = await setUp(context);
+    await (await member('consumer')).kill();
+    const removeDeadMembers = () => Promise.reject(new KafkaError('UNKNOWN_SERVER_ERROR', 'there is no operation'));
+    await expect(planGroupDeletion({ client: await client(), removeDeadMembers }, ['g'])).rejects.toThrow('1 member');
+  });
+
+  test('changes nothing when it comes back after the check', async (context) => {
+    const { ottla, member, client, overview } = await setUp(context);
+    await member('consumer');
+    expect(await ottla('groups reset empty --create -t t --to start -y')).toMatchObject({ code: 0 });
+    const admin: AdminContext = {
+      client: await client(),
+      removeDeadMembers: async (_, { isDryRun }) => (isDryRun ? null : 'connected'),
+    };
+    const refused = { outcome: 'refused', failure: { message: expect.stringContaining('has 1 member') } };
+    const reset = await planResetFromBody(admin, 'g', { topic: null, partition: null, to: { kind: 'earliest' } });
+    expect(await applyReset(admin, reset)).toMatchObject(refused);
+    const deletion = await planGroupDeletion(admin, ['g', 'empty']);
+    expect(await deletion.apply()).toMatchObject([refused, { outcome: 'refused' }]);
+    expect(await overview('empty')).toMatchObject({ partitions: [{ committed: 0 }] });
+  });
+
+  test('keeps it when the deletion of another group is denied', async (context) => {
+    const { ottla, member, client } = await setUp(context, { config: AUTHORIZER });
+    await (await member('consumer')).kill();
+    const deny = 'kafka-acls --add --group g2 --operation Describe --allow-principal User:ANONYMOUS';
+    for (const line of ['groups reset g2 --create -t t --to start -y', deny])
+      expect(await ottla(line), line).toMatchObject({ code: 0 });
+    const dryRuns: boolean[] = [];
+    const removeDeadMembers: AdminContext['removeDeadMembers'] = async (_, { isDryRun }) => {
+      dryRuns.push(isDryRun);
+      return null;
+    };
+    const plan = await planGroupDeletion({ client: await client(), removeDeadMembers }, ['g', 'g2']);
+    expect([await plan.apply(), dryRuns]).toMatchObject([[{ outcome: 'refused' }, { outcome: 'refused' }], [true]]);
+  });
 
   test('is not reset with likeKafka', async (context) => {
     const { ottla, member } = await setUp(context, { likeKafka: true, config: {} });

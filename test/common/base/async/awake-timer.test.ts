@@ -12,6 +12,7 @@ test.each([
   { awakeMs: 0, asleepMs: 3000, remainingMs: 7000 },
   // It reads the heartbeats that have arrived meanwhile.
   { awakeMs: 9999, asleepMs: 3000, remainingMs: 100 },
+  { awakeMs: 9999, asleepMs: 102, remainingMs: 100 },
   { awakeMs: 7999, asleepMs: 3000, remainingMs: 100 },
 ])('of 10 s, $remainingMs ms remain after $awakeMs ms awake and $asleepMs ms asleep', (times) => {
   const [clock, run] = [new ManualClock(), vi.fn()];

@@ -19,6 +19,7 @@ function joinAll({ count = 2, broker = {}, group = {}, likeKafka = false }) {
 
 test.each([
   [{}, [5000, 5000, 'Reconciling']],
+  [{ count: 21 }, [5000, 5000, 'Reconciling']],
   [{ count: 22 }, [5000, 5000, 'Assigning']],
   [{ likeKafka: true }, [5000, 5000, 'Assigning']],
   [{ broker: { 'group.consumer.min.assignment.interval.ms': '500' } }, [5000, 5000, 'Assigning']],
@@ -27,4 +28,14 @@ test.each([
   [{ group: { 'consumer.assignment.interval.ms': '1000' } }, [5000, 5000, 'Assigning']],
 ])('with %j, the last two heartbeat intervals and the state are %j', (setup, expected) => {
   expect(joinAll(setup)).toEqual(expected);
+});
+
+test.each([
+  ['100', false, true],
+  ['101', false, false],
+  ['100', true, false],
+])('with an interval of %s ms and likeKafka %s, heartbeats count as quick: %s', (intervalMs, likeKafka, expected) => {
+  const names = ['group.consumer.heartbeat.interval.ms', 'group.consumer.min.heartbeat.interval.ms'];
+  const config = new BrokerConfig(new Map(names.map((name) => [name, intervalMs])));
+  expect(groupCoordinatorConfig(config, lenienciesOf(likeKafka)).hasQuickHeartbeats).toBe(expected);
 });

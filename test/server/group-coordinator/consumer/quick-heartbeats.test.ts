@@ -99,6 +99,15 @@ test('a repeated acknowledgement counts, also after two lost epochs', () => {
   }
 });
 
+test('without a reconnect, an acknowledgement that is two epochs old is fenced', () => {
+  const { heartbeat, grow } = setUp();
+  for (const epoch of [2, 3]) {
+    grow(epoch + 3);
+    heartbeat(epoch);
+  }
+  expect(heartbeat(2, [0, 1, 2, 3]).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH);
+});
+
 test('a changed subscription takes effect with a resumed heartbeat', () => {
   const { harness, reconnect } = setUp();
   reconnect();
