@@ -98,7 +98,10 @@ export async function planGroupDeletion(
   const apply = async (): Promise<DeletionReport[]> => {
     const groups = items.some(({ validationError }) => validationError) ? [] : successfulResults(described).values();
     const errors = new Map<string, KafkaError | undefined>();
-    for (const group of groups) errors.set(group.groupId, await removeDeadMembers(context, group));
+    for (const group of groups) {
+      errors.set(group.groupId, await removeDeadMembers(context, group));
+      if (errors.get(group.groupId) !== undefined) break;
+    }
     const checked = items.map((item) => ({ validationError: errors.get(item.name), ...item }));
     return planCheckedGroupDeletion(context, checked, ifExists).apply();
   };

@@ -67,7 +67,7 @@ const TABLE = {
     affectedClients: 'tests that write right after a share consumer has started; short timeouts',
   },
   'quick-groups': {
-    here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once; a KIP-848 member that reconnects gets the response that it missed, and a heartbeat of 5 s',
+    here: 'on a test broker, members of consumer, share and streams groups send a heartbeat every 100 ms, and assignments and patterns follow a change at once; a KIP-848 member that reconnects gets the response that it missed, and a heartbeat of 3.5 s',
     kafka: 'has a heartbeat of 5 s, assigns once a second, and resolves patterns every 10 s',
     affectedClients: 'tests with a second member or a new topic; short timeouts',
   },

@@ -10,10 +10,10 @@ import { newClassicGroupRecord } from './classic/stored-group.ts';
 import { type AnyGroup, expireSession, findGroup, identityOf } from './forced.ts';
 import type { MemberConnection } from './group-history.ts';
 import {
-  type HeartbeatKind,
   MemberConnections,
   type MemberRequest,
   type MemberSource,
+  type Resumption,
   type TrackedMember,
 } from './member-connections.ts';
 import { groupSettingsOf } from './modern/settings.ts';
@@ -64,7 +64,7 @@ interface Disconnect {
   readonly member: TrackedMember;
   /** Counted in ticks, so the grace period stretches while the broker is too busy to serve a reconnect. */
   elapsedMs: number;
-  /** True when a rebalance waits for the member. */
+  /** True while a connected member waits for it in a rebalance. */
   isAwaited: boolean;
   /** True when a new member with its client id and address has joined, as after a restart of the application. */
   hasSuccessor: boolean;
@@ -106,12 +106,16 @@ export class DisconnectedMembers {
     this.#connections = new MemberConnections(ctx, (member) => this.#onDisconnected(member));
   }
 
-  /** Call it before the join is handled: a dead member's protocols, or its place in a full group, could get it rejected. */
-  onJoin(request: MemberRequest, source: MemberSource): void {
+  onJoinGroup(request: MemberRequest, source: MemberSource): void {
+    this.#onJoin(request, source);
+    this.#connections.onJoinGroup(request);
+  }
+
+  /** It runs before the join is handled: a dead member's protocols, or its place in a full group, could get it rejected. */
+  #onJoin(request: MemberRequest, source: MemberSource): void {
     const { groupId, memberId } = request;
     const isNew = !this.#connections.isMember(request);
-    const member = this.onRequest(request, source);
-    if (member !== undefined) member.lastHeartbeatMs = undefined;
+    this.onRequest(request, source);
     const { clientId, remoteAddress } = source.connection ?? {};
     let isChanged = false;
     for (const disconnect of this.#groups.get(groupId)?.disconnects.values() ?? []) {
@@ -127,20 +131,16 @@ export class DisconnectedMembers {
   }
 
   /** For the heartbeats of all group types. Members of consumer, share and streams groups join with epoch 0. */
-  onHeartbeat(request: MemberRequest & { readonly memberEpoch?: number }, source: MemberSource): HeartbeatKind {
-    if (request.memberEpoch === 0) this.onJoin(request, source);
+  onHeartbeat(request: MemberRequest & { readonly memberEpoch?: number }, source: MemberSource): Resumption {
+    if (request.memberEpoch === 0) this.#onJoin(request, source);
     else this.onRequest(request, source);
     return this.#connections.onHeartbeat(request);
   }
 
   /** Any request of a member shows that it is alive, even one with a stale generation. */
-  onRequest(request: MemberRequest, source: MemberSource): TrackedMember | undefined {
-    if (!this.#connections.isMember(request)) {
-      this.onFormerMemberRequest(request);
-      return undefined;
-    }
-    this.track(request, source);
-    return this.#connections.get(request);
+  onRequest(request: MemberRequest, source: MemberSource): void {
+    if (this.#connections.isMember(request)) this.track(request, source);
+    else this.onFormerMemberRequest(request);
   }
 
   /** For a request that need not come on a member's own connection. It only exposes a removal of a live member. */
@@ -193,7 +193,7 @@ export class DisconnectedMembers {
   removeDeadBeforeShutdown(groupId: string): void {
     const dead = this.membersIn(groupId, 'dead');
     const group = dead.length > 0 ? findGroup(this.#ctx, groupId) : undefined;
-    if (group instanceof ClassicGroup && group.state === 'Stable') {
+    if (group instanceof ClassicGroup && dead.some(({ memberId }) => group.members.get(memberId)?.isNew === false)) {
       const expiredIds = new Set(dead.map(({ memberId }) => memberId));
       this.#ctx.write({ records: [newClassicGroupRecord(group, undefined, expiredIds)], applyRecords: false });
     }
@@ -216,8 +216,8 @@ export class DisconnectedMembers {
   }
 
   #onDisconnected(member: TrackedMember): void {
-    // A member that has come back before may close idle connections, or wait longer before each reconnect.
-    if (member.hasReconnected || !this.#isRemovable(member)) return;
+    // A member that has just come back may close idle connections, or wait longer before each reconnect.
+    if (member.unsteadyHeartbeats > 0 || !this.#isRemovable(member)) return;
     const { groupId, memberId } = member;
     const { disconnects, timer } = getOrInsert(this.#groups, groupId, () => ({
       disconnects: new Map(),
@@ -227,10 +227,12 @@ export class DisconnectedMembers {
     // A running timer is about to count a tick that the member has not had.
     disconnects.set(memberId, { member, elapsedMs: timer.isSet ? -TICK_MS : 0, isAwaited, hasSuccessor: false });
     const tick = (): void => {
-      for (const disconnect of disconnects.values()) disconnect.elapsedMs += TICK_MS;
-      // Without a connected member, nobody gains from a removal.
-      if (this.#connections.hasConnectedMember(groupId)) this.#removeAwaited(groupId);
-      else this.#prune(groupId);
+      const isAnyConnected = this.#connections.hasConnectedMember(groupId);
+      for (const disconnect of disconnects.values()) {
+        disconnect.elapsedMs += TICK_MS;
+        disconnect.isAwaited &&= isAnyConnected;
+      }
+      this.#removeAwaited(groupId);
       if (disconnects.size > 0) timer.set(this.#ctx.timers, TICK_MS, tick);
     };
     if (!timer.isSet) timer.set(this.#ctx.timers, TICK_MS, tick);
@@ -249,7 +251,7 @@ export class DisconnectedMembers {
    * The time in which the member, if it still runs, reconnects and sends its next heartbeat.
    * @param hasEnded true when the application seems to have ended: its successor joins, or the user acts as if it had
    */
-  #graceMs({ groupId, connection, heartbeatGapMs }: TrackedMember, hasEnded: boolean): number {
+  #graceMs({ groupId, memberId, connection, heartbeatGapMs }: TrackedMember, hasEnded: boolean): number {
     const group = findGroup(this.#ctx, groupId);
     const sign = this.#options.clientSignOf(connection, (topic) => group.isSubscribedTo(topic));
     if (hasEnded && sign !== 'running') return RECONNECT_MS;
@@ -257,9 +259,9 @@ export class DisconnectedMembers {
     if (group.type === 'consumer' && this.#ctx.config.hasQuickHeartbeats && sign !== 'lost-all')
       return sign === 'running' ? Infinity : RECONNECT_MS + MAX_BACKOFF_MS;
     const intervalMs = group instanceof ClassicGroup ? 0 : groupSettingsOf(this.#ctx, group).heartbeatIntervalMs;
-    return (
-      RECONNECT_MS + Math.max(sign === 'running' ? FETCH_WAIT_MS : CLASSIC_HEARTBEAT_MS, intervalMs, heartbeatGapMs)
-    );
+    // A longer gap was a pause. Kafka advises at least three heartbeats in a session.
+    const gapMs = Math.min(heartbeatGapMs, (dynamicSessionTimeoutMs(this.#ctx, group, memberId) ?? 0) / 3);
+    return RECONNECT_MS + Math.max(sign === 'running' ? FETCH_WAIT_MS : CLASSIC_HEARTBEAT_MS, intervalMs, gapMs);
   }
 
   #isRemovable(request: MemberRequest): boolean {

@@ -160,7 +160,7 @@ export class GroupCoordinator {
       return;
     }
     this.runtime.runForKey(request.groupId, send, errorResponse, (shard, respond) => {
-      shard.disconnectedMembers?.onJoin(request, context);
+      shard.disconnectedMembers?.onJoinGroup(request, context);
       joinGroup(shard, request, context, respond);
     });
   }

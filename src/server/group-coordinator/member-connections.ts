@@ -8,6 +8,8 @@ import type { GroupRequestContext } from './types.ts';
 
 /** A group may have this many entries beyond twice its size before those of former members are dropped. */
 const SPARE_ENTRIES = 10;
+/** After a reconnect, this many heartbeats on one connection show that the client keeps its connections. */
+const STEADY_HEARTBEATS = 3;
 
 export interface MemberRequest {
   readonly groupId: string;
@@ -16,8 +18,14 @@ export interface MemberRequest {
 
 export type MemberSource = Pick<GroupRequestContext, 'connection' | 'channel'>;
 
-/** `resumed`: the first heartbeat after a reconnect. `reconnected`: any later one. */
-export type HeartbeatKind = 'regular' | 'resumed' | 'reconnected';
+/** A heartbeat is resumed when it is the first one after its client has given up a connection. */
+export interface Resumption {
+  readonly isResumed: boolean;
+  /** The resumed heartbeats of the member, including this one. */
+  readonly resumedCount: number;
+}
+
+export const NOT_RESUMED: Resumption = { isResumed: false, resumedCount: 0 };
 
 export interface TrackedMember extends MemberRequest {
   /** The connection of its last request. */
@@ -26,8 +34,9 @@ export interface TrackedMember extends MemberRequest {
   readonly openConnections: Map<MemberConnection, () => void>;
   /** True when the broker has closed one of them since its last request. */
   wasClosedByBroker: boolean;
-  /** True when its client has closed or given up a connection, and has come back. */
-  hasReconnected: boolean;
+  /** After a reconnect: the heartbeats that it still needs to count as steady. */
+  unsteadyHeartbeats: number;
+  resumedCount: number;
   heartbeatConnection: MemberConnection | undefined;
   /** The monotonic time of its last heartbeat; undefined from a join until the next one. */
   lastHeartbeatMs: number | undefined;
@@ -39,6 +48,8 @@ export class MemberConnections {
   readonly #ctx: ShardContext;
   readonly #onDisconnected: (member: TrackedMember) => void;
   readonly #groups = new Map<string, Map<string, TrackedMember>>();
+  /** It was added before its join, which may have been rejected. */
+  #newest: TrackedMember | undefined;
 
   /** @param onDisconnected called when the client of a member has closed its last connection */
   constructor(ctx: ShardContext, onDisconnected: (member: TrackedMember) => void) {
@@ -67,7 +78,7 @@ export class MemberConnections {
   track(request: MemberRequest, { connection, channel }: MemberSource): void {
     if (connection === undefined || channel === undefined) return;
     const known = this.get(request);
-    if (known?.openConnections.size === 0 && !known.wasClosedByBroker) known.hasReconnected = true;
+    if (known?.openConnections.size === 0 && !known.wasClosedByBroker) known.unsteadyHeartbeats = STEADY_HEARTBEATS;
     const member = known ?? this.#add(request, connection);
     member.connection = connection;
     member.wasClosedByBroker = false;
@@ -77,9 +88,9 @@ export class MemberConnections {
   }
 
   /** Records a heartbeat, after {@link track}. */
-  onHeartbeat(request: MemberRequest): HeartbeatKind {
+  onHeartbeat(request: MemberRequest): Resumption {
     const member = this.get(request);
-    if (member === undefined) return 'regular';
+    if (member === undefined) return NOT_RESUMED;
     const { connection, heartbeatConnection: previous = connection } = member;
     const nowMs = this.#ctx.clock.monotonicMs();
     if (member.lastHeartbeatMs !== undefined) member.heartbeatGapMs = nowMs - member.lastHeartbeatMs;
@@ -87,8 +98,18 @@ export class MemberConnections {
     member.heartbeatConnection = connection;
     // A busy broker may see the new connection before the end of the previous one.
     const isResumed = previous !== connection && (previous.closedMs === undefined || previous.isClosedByPeer === true);
-    member.hasReconnected ||= isResumed;
-    return isResumed ? 'resumed' : member.hasReconnected ? 'reconnected' : 'regular';
+    member.unsteadyHeartbeats = isResumed ? STEADY_HEARTBEATS : Math.max(0, member.unsteadyHeartbeats - 1);
+    if (isResumed) member.resumedCount++;
+    return { isResumed, resumedCount: member.resumedCount };
+  }
+
+  /** Records a JoinGroup, after {@link track}. It may wait long, and kafka-go sends each one on a new connection. */
+  onJoinGroup(request: MemberRequest): void {
+    const member = this.get(request);
+    if (member === undefined) return;
+    member.lastHeartbeatMs = undefined;
+    member.heartbeatConnection = undefined;
+    member.unsteadyHeartbeats = 0;
   }
 
   /** Drops the entries of former members. */
@@ -102,6 +123,7 @@ export class MemberConnections {
   }
 
   #add({ groupId, memberId }: MemberRequest, connection: MemberConnection): TrackedMember {
+    if (this.#newest !== undefined && !this.isMember(this.#newest)) this.delete(this.#newest);
     const group = this.#ctx.groups.has(groupId) ? findGroup(this.#ctx, groupId) : undefined;
     const size = (group?.members.size ?? 0) + (group instanceof ClassicGroup ? group.pendingMembers.size : 0);
     if ((this.#groups.get(groupId)?.size ?? 0) > 2 * size + SPARE_ENTRIES) this.prune([groupId]);
@@ -111,12 +133,14 @@ export class MemberConnections {
       connection,
       openConnections: new Map(),
       wasClosedByBroker: false,
-      hasReconnected: false,
+      unsteadyHeartbeats: 0,
+      resumedCount: 0,
       heartbeatConnection: undefined,
       lastHeartbeatMs: undefined,
       heartbeatGapMs: 0,
     };
     getOrInsert(this.#groups, groupId, () => new Map()).set(memberId, member);
+    this.#newest = member;
     return member;
   }
 

@@ -137,9 +137,9 @@ test('a client with the same id that fetches from another address does not exten
 });
 
 test.each([
-  ['a test broker', { keepAlive: false }, [100, 5000]],
+  ['a test broker', { keepAlive: false }, [100, 3500]],
   ['a default broker', {}, [5000, 5000]],
-])("on %s, a reconnect leads to Kafka's heartbeat interval", async (_, options, expected) => {
+])('on %s, a reconnect leads to a heartbeat interval that outlasts a stall', async (_, options, expected) => {
   const { broker, connection } = await withTopic(options);
   await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
   await until('the member has joined', async () => (await join(connection, 'first')).errorCode === 0);

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import { removeDeadMembers, removeDeadMembersAtShutdown } from '../../../src/server/broker/groups/dead-members.ts';
 import { groupId, Harness, PROTOCOLS, type Protocol, SESSION, withMember } from './connected-harness.ts';
-import { joinRequest, joinWithId, ROUND_ROBIN, stateOf } from './members.ts';
+import { defaultMembershipConfig } from './harness.ts';
+import { joinRequest, joinWithId, RANGE, ROUND_ROBIN, stateOf, syncAll } from './members.ts';
 
 describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a %s group', (protocol) => {
   test('stays until another member joins, and is then fenced', () => {
@@ -107,14 +108,18 @@ describe.each(Object.keys(PROTOCOLS) as Protocol[])('a disconnected member of a 
     expect(isMemberAfter(20_000)).toBe(true);
   });
 
-  test('keeps its session if it has come back before', () => {
+  test.each([
+    [3, true],
+    [4, false],
+  ])('with %d heartbeats since a reconnect, keeps its session: %s', (count, stays) => {
     const { harness, close, joinSecond, isMemberAfter, heartbeat } = withMember(protocol);
+    heartbeat();
     close();
     const closeAgain = harness.connect();
-    heartbeat();
+    for (let i = 0; i < count; i++) heartbeat();
     closeAgain();
     joinSecond();
-    expect(isMemberAfter(20_000)).toBe(true);
+    expect(isMemberAfter(20_000)).toBe(stays);
   });
 
   test('stays while another of its connections is open', () => {
@@ -233,6 +238,85 @@ test.each(['JoinGroup', 'SyncGroup', 'OffsetCommit', 'LeaveGroup', 'TxnOffsetCom
     expect(harness.aliveMembers).toMatchObject([{ groupId }]);
   },
 );
+
+test('a killed member that has joined again on a new connection, as kafka-go does, is replaced', () => {
+  const { harness, close, memberId, joinSecond, isMemberAfter, heartbeat } = withMember('classic');
+  heartbeat();
+  close();
+  const closeAgain = harness.connect();
+  syncAll(harness, [harness.join(9, joinRequest({ ...SESSION, memberId })).now()]);
+  heartbeat();
+  closeAgain();
+  joinSecond();
+  expect(isMemberAfter(1300)).toBe(false);
+});
+
+test('a sleep of the broker counts as a heartbeat interval of a third of the session at most', () => {
+  const { harness, close, heartbeat, joinSecond, isMemberAfter } = withMember('classic');
+  heartbeat();
+  harness.clock.freeze(3_600_000);
+  heartbeat();
+  close();
+  joinSecond('classic', 'other');
+  expect([isMemberAfter(16_199), isMemberAfter(1)]).toEqual([true, false]);
+});
+
+/** Moves the clock until the promise has settled. */
+async function drive<T>({ clock }: Harness, promise: Promise<T>): Promise<T> {
+  const pending = Symbol();
+  while ((await Promise.race([promise, new Promise((resolve) => setImmediate(resolve, pending))])) === pending)
+    clock.advance(100);
+  return promise;
+}
+
+test.each([
+  ['keeps', {}],
+  ['changes', { protocols: [ROUND_ROBIN] }],
+])('a shutdown during a rebalance that %s the protocol does not store a dead member for long', async (_, protocols) => {
+  const harness = new Harness();
+  const close = harness.connect();
+  const { joined, memberId } = joinWithId(harness, { ...SESSION, protocols: [RANGE, ROUND_ROBIN] });
+  harness.clock.advance(0);
+  syncAll(harness, [joined.now()]);
+  close();
+  harness.connect('other');
+  joinWithId(harness, { ...SESSION, ...protocols });
+  await drive(harness, removeDeadMembersAtShutdown(harness.clock, harness.coordinator));
+  expect(harness.has(memberId)).toBe(false);
+  const restarted = new Harness({}, harness.log);
+  restarted.clock.advance(1);
+  expect(restarted.has(memberId)).toBe(false);
+});
+
+test('a reset waits for a pending member too', async () => {
+  const { harness, close } = withMember('classic');
+  close();
+  const closePending = harness.connect('other');
+  harness.join(9, joinRequest(SESSION));
+  harness.clock.advance(500);
+  closePending();
+  const removal = removeDeadMembers(harness.clock, harness.coordinator, { groupId, isDryRun: false });
+  expect([await drive(harness, removal), stateOf(harness)]).toEqual([null, 'Empty']);
+});
+
+test('a reset does not wait for a very long grace period', async () => {
+  const harness = new Harness({
+    consumer: { ...defaultMembershipConfig, heartbeatIntervalMs: { value: 30_000, min: 0, max: 30_000 } },
+  });
+  const { close, isMemberAfter } = withMember('consumer', null, harness);
+  harness.clientSign = 'running';
+  close();
+  const removal = removeDeadMembers(harness.clock, harness.coordinator, { groupId, isDryRun: false });
+  expect([await drive(harness, removal), isMemberAfter(0)]).toEqual(['in-session', true]);
+});
+
+test('rejected joins of unknown groups leave no listeners behind', () => {
+  const harness = new Harness();
+  harness.connect();
+  for (let i = 0; i < 100; i++) harness.join(9, joinRequest({ groupId: `g${i}`, memberId: 'unknown' }));
+  // Each of the three shards keeps the last one.
+  expect(harness.listeners.size).toBe(3);
+});
 
 test('members that come and go on one connection leave no listeners behind', () => {
   const harness = new Harness();
@@ -503,7 +587,7 @@ describe('without a join', () => {
 
   test('a shutdown does not wait for a long grace period', async () => {
     const { harness, close, isMemberAfter } = withMember('consumer');
-    harness.isClientConnected = true;
+    harness.clientSign = 'running';
     close();
     expect([await resultAfter(harness, 1500, shutDown(harness)), isMemberAfter(0)]).toEqual([undefined, true]);
   });

@@ -18,7 +18,7 @@ export function scheduleWhileAwake(clock: Clock, timeoutMs: number, run: () => v
     const stepMs = Math.min(remainingMs, Math.ceil(timeoutMs / STEPS));
     const dueMs = clock.monotonicMs() + Math.max(0, stepMs);
     timer = clock.schedule(stepMs, () => {
-      const lagMs = Math.max(0, clock.monotonicMs() - dueMs);
+      const lagMs = clock.monotonicMs() - dueMs;
       if (lagMs > MAX_LAG_MS) wait(remainingMs);
       else if (remainingMs > stepMs + lagMs) wait(remainingMs - stepMs - lagMs);
       else if (lagMs > CATCH_UP_MS) timer = clock.schedule(CATCH_UP_MS, run);

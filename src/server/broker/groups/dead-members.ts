@@ -9,6 +9,8 @@ import { findGroup } from '../../group-coordinator/forced.ts';
 import type { GroupCoordinator } from '../../group-coordinator/group-coordinator.ts';
 import type { GroupShard } from '../../group-coordinator/shard.ts';
 
+/** A reset waits this long for grace periods, which is less than the timeout of its caller. */
+const MAX_WAIT_MS = 20_000;
 /** A shutdown waits this long for the replicas of the removals. */
 const SHUTDOWN_COMMIT_MS = 500;
 
@@ -45,16 +47,18 @@ export async function removeDeadMembers(
   coordinator: GroupCoordinator,
   { groupId, isDryRun }: DeadMembersInput,
 ): Promise<MembersObstacle | null> {
-  for (;;) {
+  for (let waitedMs = 0; ; waitedMs += TICK_MS) {
     const shard = coordinator.runtime.stateFor(groupId);
     const { disconnectedMembers } = shard;
     if (disconnectedMembers === undefined) return 'unknown';
-    const memberIds = [...findGroup(shard, groupId).members.keys()];
+    const group = findGroup(shard, groupId);
+    const memberIds = [...group.members.keys(), ...('pendingMembers' in group ? group.pendingMembers.keys() : [])];
     const livenesses = new Set(memberIds.map((memberId) => disconnectedMembers.livenessOf({ groupId, memberId })));
     if (livenesses.has('connected')) return 'connected';
     if (livenesses.has('in-session')) return 'in-session';
     if (isDryRun) return null;
     if (!livenesses.has('in-grace')) break;
+    if (waitedMs >= MAX_WAIT_MS) return 'in-session';
     await sleep(clock, TICK_MS);
   }
   await changeShard(coordinator, groupId, ({ disconnectedMembers }) =>

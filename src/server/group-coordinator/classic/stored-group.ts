@@ -15,7 +15,8 @@ export function newEmptyGroupRecord(group: ClassicGroup): CoordinatorRecord {
 /**
  * The record of a group in its current state.
  * @param assignments replaces the members' current assignments
- * @param expiredIds the members whose sessions end as soon as a coordinator has loaded the record
+ * @param expiredIds the members whose sessions end as soon as a coordinator has loaded the record. Members that
+ *   have no generation yet are left out then.
  */
 export function newClassicGroupRecord(
   group: ClassicGroup,
@@ -23,13 +24,14 @@ export function newClassicGroupRecord(
   expiredIds?: ReadonlySet<string>,
 ): CoordinatorRecord {
   const protocolName = group.protocolName ?? '';
+  const members = [...group.members.values()].filter(({ isNew }) => expiredIds === undefined || !isNew);
   return newGroupMetadataRecord(group.groupId, {
     protocolType: group.protocolType ?? '',
     generation: group.generationId,
     protocol: group.protocolName,
     leader: group.leaderId,
     currentStateTimestamp: group.currentStateTimestampMs ?? -1,
-    members: [...group.members.values()].map((member) => ({
+    members: members.map((member) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
       clientId: member.clientId,

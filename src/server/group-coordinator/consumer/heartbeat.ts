@@ -8,7 +8,7 @@ import type {
 } from '../../../common/protocol/messages/68-consumer-group-heartbeat.ts';
 import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRecord, CoordinatorReply, CoordinatorWrite } from '../../coordinator-common/types.ts';
-import type { HeartbeatKind } from '../member-connections.ts';
+import { NOT_RESUMED, type Resumption } from '../member-connections.ts';
 import { replaceClassicGroup } from '../migration/upgrade.ts';
 import { fencedEpochError, requireNotEmpty } from '../modern/errors.ts';
 import { hasSamePartitions, listPartitions, sortedNames } from '../modern/partitions.ts';
@@ -79,10 +79,10 @@ export function consumerGroupHeartbeat(
 ): void {
   const { memberEpoch } = request;
   const isLeaving = memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-  const kind = ctx.disconnectedMembers?.onHeartbeat(request, context) ?? 'regular';
+  const resumption = ctx.disconnectedMembers?.onHeartbeat(request, context);
   const result = isLeaving
     ? handleLeave(ctx, request)
-    : handleHeartbeat(ctx, request, context, ctx.config.hasQuickHeartbeats ? kind : 'regular');
+    : handleHeartbeat(ctx, request, context, (ctx.config.hasQuickHeartbeats && resumption) || NOT_RESUMED);
   ctx.write(result, (error) =>
     reply(error === undefined ? result.response : { errorCode: coordinatorErrorCode(error) }),
   );
@@ -105,10 +105,9 @@ function handleHeartbeat(
   ctx: ShardContext,
   request: ConsumerGroupHeartbeatRequest,
   context: GroupRequestContext,
-  kind: HeartbeatKind,
+  { isResumed, resumedCount }: Resumption,
 ): HeartbeatResult {
   const { groupId, memberEpoch } = request;
-  const isResumed = kind === 'resumed';
   const records: CoordinatorRecord[] = [];
   const group = findGroup(ctx, groupId, memberEpoch === 0, records);
   group.throwIfFull(ctx, request.memberId);
@@ -118,7 +117,10 @@ function handleHeartbeat(
   const update: MemberUpdate = { member, updatedMember, replacedId, ownedPartitions: request.topicPartitions };
   const subscriptionUpdate = updateSubscription(ctx, group, update, records);
   const target = updateTargetAssignment(ctx, subscriptionUpdate.pending, memberId, records);
-  const isRepeated = isResumed && request.topicPartitions === null && !subscriptionUpdate.hasSubscriptionChanged;
+  // A client that reconnects for each heartbeat must move on nevertheless.
+  const mayBeBehind = resumedCount === 1 || memberEpoch < member.memberEpoch;
+  const isRepeated =
+    isResumed && mayBeBehind && request.topicPartitions === null && !subscriptionUpdate.hasSubscriptionChanged;
   const next = isRepeated ? updatedMember : maybeReconcile(ctx, subscriptionUpdate, update, target, records);
   const includesAssignment =
     memberEpoch === 0 || isResumed || isFullRequest(request) || hasAssignmentChanged(member, next);
@@ -136,7 +138,7 @@ function handleHeartbeat(
     response: {
       memberId,
       memberEpoch: next.memberEpoch,
-      heartbeatIntervalMs: heartbeatIntervalMs(ctx, group, kind !== 'regular'),
+      heartbeatIntervalMs: heartbeatIntervalMs(ctx, group, resumedCount > 0),
       ...(includesAssignment ? { assignment: { topicPartitions: listPartitions(next.assignedPartitions) } } : {}),
     },
   };

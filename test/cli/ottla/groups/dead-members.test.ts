@@ -151,9 +151,9 @@ describe.concurrent('a group with a killed member', () => {
     const { member, broker } = await setUp(context);
     await member('consumer', 'live');
     await (await member('consumer')).kill();
-    for (const [groupId, isBlocked] of Object.entries({ g: false, live: true })) {
+    for (const [groupId, obstacle] of Object.entries({ g: null, live: 'connected' })) {
       const stream = await EventReader.open(`${broker().url}/_/groups/${groupId}/live`);
-      expect(await stream.next('group').finally(() => stream.close())).toMatchObject({ isBlocked });
+      expect(await stream.next('group').finally(() => stream.close())).toMatchObject({ obstacle });
     }
   });
 

@@ -1,4 +1,4 @@
-/** Goal: a KIP-848 member of a test broker loses nothing when its heartbeat times out, and then gets Kafka's interval. */
+/** Goal: a KIP-848 member of a test broker loses nothing when its heartbeat times out, and then gets a longer interval. */
 import { expect, test } from 'vitest';
 import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
 import { groupId, Harness, PROTOCOLS } from '../connected-harness.ts';
@@ -41,9 +41,9 @@ test('a member gets the epoch and the partitions of a lost response again, once 
   expect(heartbeat(2)).toMatchObject({ memberEpoch: 3, heartbeatIntervalMs: 100 });
   for (const _ of ['is lost too', 'arrives']) {
     reconnect();
-    expect(heartbeat(2)).toMatchObject({ memberEpoch: 3, partitions: [0, 1, 2, 3, 4], heartbeatIntervalMs: 5000 });
+    expect(heartbeat(2)).toMatchObject({ memberEpoch: 3, partitions: [0, 1, 2, 3, 4], heartbeatIntervalMs: 3500 });
   }
-  expect(heartbeat(3)).toMatchObject({ errorCode: 0, assignment: null, heartbeatIntervalMs: 5000 });
+  expect(heartbeat(3)).toMatchObject({ errorCode: 0, assignment: null, heartbeatIntervalMs: 3500 });
   expect(heartbeat(2).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH);
 });
 
@@ -85,9 +85,21 @@ test('the assignment moves on only after the member has got the lost one', () =>
   grow(8);
   heartbeat(2);
   join('b');
-  reconnect();
-  expect(heartbeat(2).partitions).toHaveLength(8);
+  for (const _ of ['is lost too', 'arrives']) {
+    reconnect();
+    expect(heartbeat(2).partitions).toHaveLength(8);
+  }
   expect(heartbeat(3).partitions).toHaveLength(4);
+});
+
+test('a member that sends each heartbeat on a new connection gives up partitions', () => {
+  const { heartbeat, reconnect, join } = setUp();
+  join('b');
+  const counts = [1, 2].map(() => {
+    reconnect();
+    return heartbeat(2).partitions?.length;
+  });
+  expect(counts).toEqual([4, 2]);
 });
 
 test('a repeated acknowledgement counts, also after two lost epochs', () => {
