@@ -10,7 +10,7 @@ export const OTHER_CLONE = against ? resolve(against) : undefined;
 export async function againstOtherClone(
   otherClone: string,
   runs: number,
-  { name, unit }: Pick<Row, 'name' | 'unit'>,
+  row: Pick<Row, 'name' | 'unit'>,
   measure: (clone: string) => Promise<number>,
 ): Promise<Row[]> {
   const own: number[] = [];
@@ -25,8 +25,13 @@ export async function againstOtherClone(
       if (i > 0) values.push(value);
     }
   }
+  return pairedRows(row, own, other);
+}
+
+/** The rows for values of this clone and the other one that were measured in pairs. */
+export function pairedRows({ name, unit }: Pick<Row, 'name' | 'unit'>, own: number[], other: number[]): Row[] {
   const ratios = own.map((value, i) => value / (other[i] ?? Number.NaN));
-  const note = `lower in ${ratios.filter((ratio) => ratio < 1).length} of ${runs} pairs`;
+  const note = `lower in ${ratios.filter((ratio) => ratio < 1).length} of ${own.length} pairs`;
   return [
     { name, unit, ottla: median(own) },
     { name: 'the same in the other clone', unit, ottla: median(other) },

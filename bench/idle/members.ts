@@ -3,27 +3,28 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type BackgroundProcess, repository } from '../../test/support/processes.ts';
 import { connectTo } from '../../test/support/raw-client.ts';
 import { createTopic, range } from '../coordinators/harness.ts';
-import { againstOtherClone, OTHER_CLONE } from '../other-clone.ts';
+import { OTHER_CLONE, pairedRows } from '../other-clone.ts';
 import { compare, type Row, type System, startBroker } from '../support.ts';
 import { type Consumer, installedConsumers, timeOfOutput } from '../waits/consumers.ts';
 import { idleCost } from './idle-cpu.ts';
 
 const MEMBERS = 10;
 const TOPIC = 'idle';
-/** The time in which the last members get their offsets, and begin to fetch. */
-const SETTLE_MS = 2000;
+/** A young process spends most of its CPU time on compiling, so each broker is measured from the same age. */
+const AGE_MS = 30_000;
 /** A multiple of Kafka's heartbeat interval, so that each measurement has the same number of heartbeats. */
-const DURATION_MS = 15_000;
+const DURATION_MS = 60_000;
 
 async function cpuMs(system: System, consumer: Consumer, clone = repository): Promise<number> {
   const broker = await startBroker(system, { clone });
   const members: BackgroundProcess[] = [];
+  const aged = sleep(AGE_MS);
   try {
     const admin = await connectTo(broker.bootstrap);
     await createTopic(admin, TOPIC, MEMBERS).finally(() => admin.close());
     members.push(...range(MEMBERS).map(() => consumer.start(broker.bootstrap, TOPIC)));
     await Promise.all(members.map((member) => timeOfOutput(member, 'stderr', 'assigned')));
-    await sleep(SETTLE_MS);
+    await aged;
     return (await idleCost([broker.pid], DURATION_MS)).cpuSeconds * 1000;
   } finally {
     await Promise.all(members.map((member) => member.stop('SIGKILL')));
@@ -36,5 +37,12 @@ export async function idleMembers(runs: number): Promise<Row[]> {
   if (consumer === undefined) return [];
   const row = { name: `CPU in ${DURATION_MS / 1000} s, ${MEMBERS} idle KIP-848 members of librdkafka`, unit: 'ms' };
   if (OTHER_CLONE === undefined) return [{ ...row, ...(await compare(runs, (system) => cpuMs(system, consumer))) }];
-  return againstOtherClone(OTHER_CLONE, runs, row, (clone) => cpuMs('ottla', consumer, clone));
+  // Two idle brokers do not disturb each other, and side by side they meet the same noise.
+  const [own, other]: [number[], number[]] = [[], []];
+  for (let i = 0; i < runs; i++) {
+    const [ownMs, otherMs] = await Promise.all([cpuMs('ottla', consumer), cpuMs('ottla', consumer, OTHER_CLONE)]);
+    own.push(ownMs);
+    other.push(otherMs);
+  }
+  return pairedRows(row, own, other);
 }
