@@ -16,10 +16,12 @@ import type { ActorContext } from './actors.ts';
 import { type Answer, RETRY_MS, SimulatedClient } from './simulated-client.ts';
 
 const REQUEST_TIMEOUT_MS = 3000;
-const REBALANCE_TIMEOUT_MS = 4000;
+/** Longer than the grace period of a disconnected member, which would otherwise never end. */
+const REBALANCE_TIMEOUT_MS = 8000;
 const SESSION_TIMEOUT_MS = 9000;
 /** Often longer than the grace period of a disconnected member. */
 const MAX_ABSENCE_MS = 8500;
+const ABSENCE_SPREAD_MS = 5000;
 const PROTOCOL = 'range';
 
 /** The committed offset of a group, as all its members together know it. */
@@ -188,9 +190,9 @@ export class GroupMember {
     const { interruption } = this;
     this.interruption = undefined;
     if (interruption === 'disconnect') {
-      this.#client.disconnect(this.#coordinatorId ?? 1, 'group');
+      this.#client.disconnect();
       // It then commits in its old generation.
-      this.#later(() => this.#work(), random.int(MAX_ABSENCE_MS));
+      this.#later(() => this.#work(), MAX_ABSENCE_MS - random.int(ABSENCE_SPREAD_MS));
     } else if (interruption === 'rejoin') this.#later(() => this.#join(), 600);
     else if (this.#hasPartition && random.int(3) > 0) this.#commit();
     else this.#heartbeat();

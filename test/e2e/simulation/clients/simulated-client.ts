@@ -108,9 +108,9 @@ export class SimulatedClient {
     return connection;
   }
 
-  /** Closes the connection of a lane. */
-  disconnect(nodeId: number, lane: string): void {
-    this.#connections.get(`${nodeId}/${lane}`)?.close();
+  /** Closes all its connections. */
+  disconnect(): void {
+    for (const connection of [...this.#connections.values()]) connection.close();
   }
 
   anyNode(): number {
