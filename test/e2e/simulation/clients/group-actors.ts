@@ -190,7 +190,7 @@ export class GroupMember {
     const { interruption } = this;
     this.interruption = undefined;
     if (interruption === 'disconnect') {
-      this.#client.disconnect();
+      this.#client.disconnectAll();
       // It then commits in its old generation.
       this.#later(() => this.#work(), MAX_ABSENCE_MS - random.int(ABSENCE_SPREAD_MS));
     } else if (interruption === 'rejoin') this.#later(() => this.#join(), 600);

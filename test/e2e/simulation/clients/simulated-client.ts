@@ -108,8 +108,12 @@ export class SimulatedClient {
     return connection;
   }
 
-  /** Closes all its connections. */
-  disconnect(): void {
+  /** Closes the connection of a lane. */
+  disconnect(nodeId: number, lane: string): void {
+    this.#connections.get(`${nodeId}/${lane}`)?.close();
+  }
+
+  disconnectAll(): void {
     for (const connection of [...this.#connections.values()]) connection.close();
   }
 
