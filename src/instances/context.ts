@@ -7,7 +7,7 @@ import { ottlaCommand } from '../local/cluster/processes/ottla-command.ts';
 import type { StopListener } from '../local/cluster/processes/termination.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
-import { canonicalDirectory, readInstanceRecords } from './instance-records.ts';
+import { canonicalDirectory } from './instance-records.ts';
 import { checkNotReserved } from './ports.ts';
 /** The dependencies of the instance lifecycle code, which never prints or prompts by itself. */
 export interface LifecycleContext {
@@ -47,7 +47,6 @@ export function clusterEnvironment({
     unsetVariables,
     stopListener,
     formatCommand: (directory, args) => clusterCommand(directory, args, env),
-    checkPorts: (ports, path) =>
-      checkNotReserved(ports, { directory: canonicalDirectory(path, readInstanceRecords(env)) }, env),
+    checkPorts: (ports, path) => checkNotReserved(ports, { directory: canonicalDirectory(path, env) }, env),
   };
 }

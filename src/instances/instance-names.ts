@@ -15,13 +15,7 @@ import {
   isStaleInstance,
   withNamedNodes,
 } from './instance.ts';
-import {
-  canonicalDirectory,
-  corruptRecordFiles,
-  digestOf,
-  INSTANCE_NAME,
-  readInstanceRecords,
-} from './instance-records.ts';
+import { canonicalDirectory, corruptRecordFiles, digestOf, INSTANCE_NAME } from './instance-records.ts';
 import { localInstances, nameOfDirectory } from './instances.ts';
 import { profileNames } from './profile-directory.ts';
 import { relocateInstance } from './registry.ts';
@@ -119,7 +113,7 @@ export function directoryOfCluster(
   const instances = withNamedNodes(localInstances(env));
   const existing = instances.find((instance) => instance.name === name && isManagedCluster(instance));
   if (existing === undefined) checkNewName(name, 'cluster', instances, explicitDir !== undefined, env);
-  if (explicitDir) checkDirectory(name, canonicalDirectory(explicitDir, readInstanceRecords(env)), instances, env);
+  if (explicitDir) checkDirectory(name, canonicalDirectory(explicitDir, env), instances, env);
   else if (existing === undefined) for (const text of corruptRecordWarnings(env)) warn(text);
   const defaultDir = (): string =>
     name === DEFAULT_CLUSTER

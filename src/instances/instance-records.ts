@@ -13,9 +13,10 @@ import { OWNER_ONLY } from '../common/base/system/files/safe-removal.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { isUuid } from '../common/base/uuid.ts';
 import { metaPropertiesIn } from '../common/configs/log-dirs.ts';
-import { isClusterSpec } from '../local/cluster/layout.ts';
+import { ClusterLayout, isClusterSpec } from '../local/cluster/layout.ts';
 import type { ClusterOptions } from './instance.ts';
 import type { LastStart } from './options/last-start.ts';
+import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
 import { isNodeEntry, type RunningNode } from './running-nodes.ts';
 
 export interface InstanceRecord {
@@ -60,18 +61,17 @@ function readRecord(file: string): InstanceRecord | undefined {
   return {
     ...record,
     name,
-    directory: realDirectory(directory),
+    directory,
     start: start?.options && typeof start.cwd === 'string' ? start : undefined,
     clusterOptions: isClusterSpec(clusterOptions?.spec) ? clusterOptions : undefined,
   };
 }
 
-const jsonFiles = (env: NodeJS.ProcessEnv): string[] =>
-  listDirectory(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
-
 /** The record files that are truncated or otherwise unreadable. */
 export function corruptRecordFiles(env: NodeJS.ProcessEnv): string[] {
-  return jsonFiles(env).filter((file) => readRecord(file) === undefined && existsSync(file));
+  return listDirectory(defaultDirectory('instances', env)).filter(
+    (file) => file.endsWith('.json') && readRecord(file) === undefined && existsSync(file),
+  );
 }
 
 export function recordPath(directory: string, env: NodeJS.ProcessEnv): string | undefined {
@@ -79,11 +79,19 @@ export function recordPath(directory: string, env: NodeJS.ProcessEnv): string | 
   return parent && join(parent, `${digestOf(directory).slice(0, 16)}.json`);
 }
 
-/** Every record with its file, most recently started first. 0.5.0 wrote one for each path to the same directory. */
-function recordFiles(env: NodeJS.ProcessEnv): { file: string; record: InstanceRecord }[] {
-  return jsonFiles(env)
-    .flatMap((file) => [readRecord(file) ?? []].flat().map((record) => ({ file, record })))
-    .sort((a, b) => (b.record.node?.startedAtMs ?? 0) - (a.record.node?.startedAtMs ?? 0));
+export interface RecordFile {
+  readonly file: string;
+  readonly record: InstanceRecord;
+}
+
+/** Reads the records of some summaries. 0.5.0 wrote one for each path to the same directory. */
+export function readRecordFiles(summaries: readonly RecordSummary[], env: NodeJS.ProcessEnv): RecordFile[] {
+  const parent = defaultDirectory('instances', env) ?? '';
+  return summaries.flatMap((summary) => {
+    const file = join(parent, summary.file);
+    const record = readRecord(file);
+    return record ? { file, record: { ...record, directory: realDirectory(record.directory) } } : [];
+  });
 }
 
 /** The cluster id in meta.properties; undefined when that file is missing or truncated. */
@@ -114,30 +122,59 @@ export function hasData({ directory, node, cluster }: InstanceRecord): boolean {
   return existsSync(join(directory, 'cluster.json')) || listDirectory(directory).some(isNode);
 }
 
-/** One record for each directory, also for a missing one. */
-export function readInstanceRecords(env: NodeJS.ProcessEnv): InstanceRecord[] {
-  const all = recordFiles(env).map(({ record }) => record);
-  return all.filter((record) => all.find(({ directory }) => directory === record.directory) === record);
+/** One record for each directory, also for a missing one; by default of all. The most recently started come first. */
+export function readInstanceRecords(env: NodeJS.ProcessEnv, summaries = recordSummaries(env, true)): InstanceRecord[] {
+  const records = readRecordFiles(summaries, env).map(({ record }) => record);
+  const directories = new Set<string>();
+  return records.filter(({ directory }) => !directories.has(directory) && directories.add(directory));
 }
 
 /** The device and inode of a directory; undefined when it is missing, or its file system has no inodes. */
 function inodeOf(directory: string): string | undefined {
-  const stats = attempt(() => statSync(directory, { bigint: true }));
+  const stats = attempt(() => statSync(directory, { bigint: true, throwIfNoEntry: false }));
   return stats?.ino ? `${stats.dev}:${stats.ino}` : undefined;
 }
 
 /**
- * The real path of a directory, as its record has it. A bind mount gives a directory a second real path, and so does a
- * case-insensitive file system on Linux.
+ * True when a path leads to a directory, given by its real path. A bind mount gives a directory a second real path, and
+ * so does a case-insensitive file system on Linux.
  */
-export function canonicalDirectory(path: string, records: readonly InstanceRecord[]): string {
-  const real = realDirectory(path);
-  const inode = records.some(({ directory }) => directory === real) ? undefined : inodeOf(real);
-  return (inode && records.find(({ directory }) => inodeOf(directory) === inode)?.directory) ?? real;
+export function leadsTo(directory: string): (path: string) => boolean {
+  const inode = inodeOf(directory);
+  return (path) => path === directory || (inode ? inodeOf(path) === inode : realDirectory(path) === directory);
 }
 
+/**
+ * The summaries of a directory's records. A record may have another path to it. That is checked for the latest records
+ * and, unless one has this very path, for those with the cluster id of its data.
+ */
+export function summariesOf(path: string, all: readonly RecordSummary[]): RecordSummary[] {
+  if (all.length === 0) return [];
+  const real = realDirectory(path);
+  const exact = all.filter(({ directory }) => directory === real);
+  const id =
+    exact.length === 0 && all.length > FEW_RECORDS
+      ? (readClusterId(real) ?? attempt(() => new ClusterLayout(real, nodeFileSystem).readSpec().clusterId))
+      : undefined;
+  const others = id === undefined ? [] : all.filter(({ clusterId }) => clusterId === id);
+  const isSame = leadsTo(real);
+  return [...new Set([...all.slice(0, FEW_RECORDS), ...exact, ...others])].filter(({ directory }) => isSame(directory));
+}
+
+/** The real path of a directory, as its record has it. */
+export function canonicalDirectory(path: string, env: NodeJS.ProcessEnv): string {
+  const real = realDirectory(path);
+  const recorded = summariesOf(real, recordSummaries(env)).map(({ directory }) => realDirectory(directory));
+  return recorded.includes(real) ? real : (recorded[0] ?? real);
+}
+
+const recordFilesOf = (directory: string, env: NodeJS.ProcessEnv): RecordFile[] =>
+  readRecordFiles(summariesOf(directory, recordSummaries(env)), env).filter(
+    ({ record }) => record.directory === directory,
+  );
+
 export function findInstanceRecord(directory: string, env: NodeJS.ProcessEnv): InstanceRecord | undefined {
-  return readInstanceRecords(env).find((record) => record.directory === directory);
+  return recordFilesOf(directory, env)[0]?.record;
 }
 
 /** Returns false after a failure. A broker must also run with a read-only home directory; it is then listed only while it runs. */
@@ -145,10 +182,11 @@ export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessE
   const path = recordPath(record.directory, env);
   if (path === undefined) return false;
   try {
+    const duplicates = recordFilesOf(record.directory, env).filter(({ file }) => file !== path);
     nodeFileSystem.makeDirectory(dirname(path));
     writeFileSync(`${path}.${process.pid}`, JSON.stringify(record), { mode: OWNER_ONLY });
     renameSync(`${path}.${process.pid}`, path);
-    removeInstanceRecord(record.directory, env, path);
+    for (const { file } of duplicates) rmSync(file, { force: true });
     return true;
   } catch {
     attempt(() => rmSync(`${path}.${process.pid}`));
@@ -156,9 +194,10 @@ export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessE
   }
 }
 
-/** @param except a file that stays */
-export function removeInstanceRecord(directory: string, env: NodeJS.ProcessEnv, except?: string): void {
-  for (const file of jsonFiles(env))
-    if (file !== except && (file === recordPath(directory, env) || readRecord(file)?.directory === directory))
-      rmSync(file, { force: true });
+export function removeInstanceRecord(directory: string, env: NodeJS.ProcessEnv): void {
+  for (const file of [
+    ...recordFilesOf(directory, env).map((each) => each.file),
+    recordPath(directory, env) ?? [],
+  ].flat())
+    if (existsSync(file)) rmSync(file, { force: true });
 }

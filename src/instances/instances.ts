@@ -1,25 +1,27 @@
 /** The brokers, clusters and compose projects of this user on this machine, each with its name. `ottla ps` prints this list. */
-import { statSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { groupBy } from '../common/base/get-or-insert.ts';
 import { realDirectory } from '../common/base/system/files/real-directory.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
-import { withClassicClusters } from './classic-clusters.ts';
+import { isClassicClusterId, withClassicClusters } from './classic-clusters.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceOf, isAlive } from './instance.ts';
 import {
-  canonicalDirectory,
   containsClusterData,
   digestOf,
   INSTANCE_NAME,
   type InstanceRecord,
+  leadsTo,
   listDirectory,
   readInstanceRecords,
+  summariesOf,
 } from './instance-records.ts';
 import { clusterPathOf, projectDirectoryOf } from './node-groups.ts';
 import { readClusterNodes, readNode } from './nodes.ts';
 import { profileNames } from './profile-directory.ts';
+import { mayRun, type RecordSummary, recordSummaries } from './record-index.ts';
 import { isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 
 /** Generic directory names. The instance is named after the parent directory instead. */
@@ -64,38 +66,43 @@ function flatMapReadable<T, R>(items: Iterable<T>, read: (item: T) => R | R[]): 
 
 const exists = (node: InstanceNode): boolean => isAlive(node) || !node.isMissing;
 
+/** The records that a listing has read, by their directories. */
+type Records = ReadonlyMap<string, InstanceRecord>;
+
+/** The real path of a directory, as its record has it. */
+function recordedPath(path: string, records: Records): string {
+  const real = realDirectory(path);
+  return records.has(real) || !existsSync(real) ? real : ([...records.keys()].find(leadsTo(real)) ?? real);
+}
+
 function findBrokerCandidates(
+  defaultDirs: readonly string[],
   running: readonly RunningNode[],
-  records: readonly InstanceRecord[],
+  records: Records,
   env: NodeJS.ProcessEnv,
 ): Candidate[] {
-  const defaultDirs = [defaultDirectory('broker', env) ?? [], listDirectory(defaultDirectory('brokers', env))].flat();
   const all = [
     ...flatMapReadable(running, (entry) => {
-      const directory = entry.dataDir ? canonicalDirectory(entry.dataDir, records) : '';
-      return readNode(
-        directory,
-        entry,
-        true,
-        records.find((record) => record.directory === directory),
-      );
+      const directory = entry.dataDir ? recordedPath(entry.dataDir, records) : '';
+      return readNode(directory, entry, true, records.get(directory));
     }),
-    ...flatMapReadable(records, (record) => {
+    ...flatMapReadable(records.values(), (record) => {
       const { directory, node } = record;
       // A broker writes its record before it is ready, and its entry afterwards.
       const isRunning = node !== undefined && isStillRunning(node);
       if (node === undefined || (node.isEphemeral && !isRunning)) return [];
       // A symlink in the path may point elsewhere by now.
-      const isMoved = canonicalDirectory(node.dataDir ?? '', records) !== directory;
+      const isMoved = node.dataDir !== directory && !leadsTo(directory)(node.dataDir ?? '');
       return readNode(directory, isMoved ? { ...node, dataDirs: [directory] } : node, isRunning, record);
     }),
     ...flatMapReadable(defaultDirs, (directory) =>
       containsClusterData(directory, undefined) ? readNode(directory) : [],
     ),
   ];
+  const seen = new Set<string>();
   // A release without records may have created new data in the place of a missing broker.
   return [...all.filter(exists), ...all.filter((node) => !exists(node))]
-    .filter(({ directory }, i, sorted) => directory === '' || sorted.findIndex((b) => b.directory === directory) === i)
+    .filter(({ directory }) => directory === '' || (!seen.has(directory) && seen.add(directory)))
     .map((node) => {
       const derivedName = node.directory === '' ? `broker-${node.pid}` : nameOfDirectory(node.directory, env);
       return { kind: 'broker', nodes: [node], names: [node.name ?? derivedName, derivedName], isNamed: !!node.name };
@@ -103,32 +110,25 @@ function findBrokerCandidates(
 }
 
 function findClusterCandidates(
+  defaultDirs: readonly string[],
   newPaths: readonly string[],
   running: readonly RunningNode[],
-  records: readonly InstanceRecord[],
+  records: Records,
   env: NodeJS.ProcessEnv,
 ): Candidate[] {
-  const recorded = new Map(records.flatMap((record) => (record.node ? [] : [[record.directory, record]])));
+  const recorded = new Map([...records].filter(([, { node }]) => node === undefined));
   const projects = defaultDirectory('compose', env);
   const paths = [
-    ...[
-      defaultDirectory('cluster', env),
-      ...listDirectory(defaultDirectory('clusters', env)),
-      ...listDirectory(projects),
-    ],
+    ...defaultDirs,
     ...[...recorded.values()].map(({ path }) => path),
     ...newPaths,
-    ...new Set(running.map(clusterPathOf)),
+    ...running.map(clusterPathOf),
   ].filter((path) => path !== undefined);
-  const realPaths = paths.map((path) => canonicalDirectory(path, records));
-  const all = flatMapReadable(new Set([...realPaths, ...recorded.keys()].sort()), (directory) => {
-    const entries = running.filter((entry) => realPaths[paths.indexOf(clusterPathOf(entry) ?? '')] === directory);
-    return readClusterNodes(
-      directory,
-      paths[realPaths.indexOf(directory)] ?? directory,
-      recorded.get(directory),
-      entries,
-    );
+  const pathsByDirectory = groupBy([...new Set(paths)], (path) => recordedPath(path, records));
+  const all = flatMapReadable(new Set([...pathsByDirectory.keys(), ...recorded.keys()].sort()), (directory) => {
+    const ownPaths = pathsByDirectory.get(directory) ?? [];
+    const entries = running.filter((entry) => ownPaths.includes(clusterPathOf(entry) ?? ''));
+    return readClusterNodes(directory, ownPaths[0] ?? directory, recorded.get(directory), entries);
   });
   const isCompose = ({ cluster, directory, isMissing }: InstanceNode): boolean =>
     cluster?.composeNotes !== undefined ||
@@ -139,8 +139,9 @@ function findClusterCandidates(
   const reserved = [DEFAULT_BROKER, DEFAULT_CLUSTER, ...profileNames(env)];
   // When two projects without a record have one name, the older gets it.
   return [...groupBy(all, keyOf)]
-    .sort(([a], [b]) => createdAtMs(a) - createdAtMs(b))
-    .map(([key, groupNodes]) => {
+    .map(([key, groupNodes]) => ({ key, groupNodes, timeMs: createdAtMs(key) }))
+    .sort((a, b) => a.timeMs - b.timeMs)
+    .map(({ key, groupNodes }) => {
       const nodes = groupNodes.every(({ isMissing }) => isMissing) ? groupNodes : groupNodes.filter(exists);
       const recordedNames = groupNodes.flatMap(({ directory }) => recorded.get(directory)?.name ?? []).slice(0, 1);
       const shared = { nodes, isNamed: recordedNames.length > 0 };
@@ -155,18 +156,94 @@ function findClusterCandidates(
 }
 
 /**
- * Lists the instances by name, except the brokers of tests. Reads only a few small files for each, and never throws.
- * @param newClusters the directories of clusters that may have no record yet
+ * The stopped instances that a caller needs; each field adds some. The list also has all that run, those in the default
+ * directories of `ottla start`, and perhaps others.
  */
-export function localInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
-  const [records, running] = [readInstanceRecords(env), startedNodes(env)];
-  const clusterCandidates = findClusterCandidates(newClusters, running, records, env);
-  const standalone = running.filter(
-    (entry) => !clusterCandidates.some(({ nodes }) => nodes.some((node) => node.entry === entry)),
-  );
+export interface InstanceSelection {
+  /** Names of instances or of their nodes, in any letter case. */
+  readonly names?: readonly (string | undefined)[];
+  readonly directories?: readonly (string | undefined)[];
+  /** The directories of clusters that may have no record yet. */
+  readonly newClusters?: readonly string[];
+  readonly where?: (summary: RecordSummary) => boolean;
+  /** Limits `where` to the most recently started. */
+  readonly limit?: number;
+}
+
+/** Selects no stopped instance. */
+export const RUNNING: InstanceSelection = {};
+
+/** True for the records that may give an instance this name. Where two have one name, one gets a derived name. */
+function mayBeNamed(name: string): (summary: RecordSummary) => boolean {
+  const lowerCase = name.toLowerCase();
+  const [, digest] = /-([\da-f]{4}|[\da-f]{8})$/.exec(lowerCase) ?? [];
+  const isClassic = lowerCase.startsWith('classic-');
+  return (summary) =>
+    summary.name.toLowerCase() === lowerCase ||
+    (digest !== undefined && summary.file.startsWith(digest)) ||
+    (isClassic && digest?.length === 8 && digestOf(summary.clusterId ?? '').startsWith(digest));
+}
+
+/** The directories in the data home that may hold an instance, apart from those that have one of these records. */
+function defaultDirectories(
+  single: 'broker' | 'cluster',
+  parents: readonly ('brokers' | 'clusters' | 'compose')[],
+  unread: readonly RecordSummary[],
+  env: NodeJS.ProcessEnv,
+): string[] {
+  const children = parents.flatMap((kind) => {
+    const paths = listDirectory(defaultDirectory(kind, env));
+    if (paths[0] === undefined) return [];
+    const [parent, skipped] = [realDirectory(dirname(paths[0])), new Set(unread.map(({ directory }) => directory))];
+    return paths.filter((path) => !skipped.has(join(parent, basename(path))));
+  });
+  return [defaultDirectory(single, env) ?? [], children].flat();
+}
+
+/** Reads the selected instances, and the others on which their nodes and names depend. */
+function findCandidates(selection: InstanceSelection | undefined, env: NodeJS.ProcessEnv): Candidate[] {
+  const { names = [], directories = [], newClusters = [], where, limit } = selection ?? { where: () => true };
+  const [summaries, running] = [recordSummaries(env, selection === undefined), startedNodes(env)];
+  const paths = [...directories, ...newClusters, ...running.flatMap((entry) => [entry.dataDir, clusterPathOf(entry)])];
+  const chosen = new Set([
+    ...(where ? summaries.filter(where).slice(0, limit) : []),
+    ...summaries.filter((each) => each.name === DEFAULT_BROKER || each.name === DEFAULT_CLUSTER || mayRun(each)),
+    ...names.flatMap((name) => (name === undefined ? [] : summaries.filter(mayBeNamed(name)))),
+    ...[...new Set(paths)].flatMap((path) => (path ? summariesOf(path, summaries) : [])),
+  ]);
+  for (;;) {
+    const unread = summaries.filter((summary) => !chosen.has(summary));
+    const selected = readInstanceRecords(
+      env,
+      [...chosen].sort((a, b) => b.startedAtMs - a.startedAtMs),
+    );
+    const records = new Map(selected.map((record) => [record.directory, record]));
+    const brokerDirs = defaultDirectories('broker', ['brokers'], unread, env);
+    const clusterDirs = defaultDirectories('cluster', ['clusters', 'compose'], unread, env);
+    const clusters = findClusterCandidates(clusterDirs, newClusters, running, records, env);
+    const inClusters = new Set(clusters.flatMap(({ nodes }) => nodes.map(({ entry }) => entry)));
+    const standalone = running.filter((entry) => !inClusters.has(entry));
+    const candidates = [...findBrokerCandidates(brokerDirs, standalone, records, env), ...clusters];
+    if (unread.length === 0) return candidates;
+    const taken = new Set(candidates.flatMap((candidate) => candidate.names));
+    const places = new Set([...records.keys(), ...[...brokerDirs, ...clusterDirs].map(realDirectory)]);
+    const classicIds = new Set(candidates.map(({ nodes }) => nodes[0]?.clusterId).filter(isClassicClusterId));
+    const related = unread.filter(
+      ({ name, directory, clusterId }) => taken.has(name) || places.has(directory) || classicIds.has(clusterId),
+    );
+    if (related.length === 0) return candidates;
+    for (const summary of related) chosen.add(summary);
+  }
+}
+
+/**
+ * Lists the instances by name, except the brokers of tests. Reads a few small files for each, and never throws.
+ * @param selection by default all. There may be thousands, which a start or a client command must not read.
+ */
+export function localInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelection): LocalInstance[] {
   const rankOf = ({ isNamed, nodes }: Candidate): number => 2 * Number(isNamed) + Number(nodes.some(exists));
   const taken = new Set<string>();
-  const named = [...findBrokerCandidates(standalone, records, env), ...clusterCandidates]
+  const named = findCandidates(selection, env)
     .sort((a, b) => rankOf(b) - rankOf(a))
     .map(({ names, kind, nodes }) => {
       const name =
@@ -175,4 +252,23 @@ export function localInstances(env: NodeJS.ProcessEnv, newClusters: readonly str
       return instanceOf(name, kind, kind === 'broker' ? nodes.map((node) => ({ ...node, name })) : nodes);
     });
   return withClassicClusters(named);
+}
+
+/** The stopped and running instances that have a matching record, most recently started first. They are read on demand. */
+export function* newestInstances(
+  env: NodeJS.ProcessEnv,
+  where: (summary: RecordSummary) => boolean,
+): Generator<LocalInstance> {
+  const summaries = recordSummaries(env).filter(where);
+  const seen = new Set<string>();
+  for (let start = 0; start < summaries.length; start = 4 * start + 4) {
+    const batch = summaries.slice(start, 4 * start + 4);
+    const files = new Set(batch.map(({ file }) => file));
+    const instances = localInstances(env, { where: ({ file }) => files.has(file) });
+    const byDirectory = new Map(instances.flatMap((each) => each.nodes.map(({ directory }) => [directory, each])));
+    for (const { directory } of batch) {
+      const instance = byDirectory.get(realDirectory(directory));
+      if (instance !== undefined && !seen.has(instance.name) && seen.add(instance.name)) yield instance;
+    }
+  }
 }

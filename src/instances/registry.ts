@@ -2,8 +2,8 @@
  * Keeps the instance records in sync with the local brokers and clusters. A record is the file with an instance's name,
  * data directory and start options.
  */
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { systemClock } from '../common/base/clock.ts';
 import { attempt } from '../common/base/errors.ts';
 import { parseObject } from '../common/base/json-object.ts';
@@ -18,7 +18,7 @@ import type { Environment } from '../common/configs/env-variables.ts';
 import { usedVariablesIn } from '../common/configs/node-configs.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
-import { clustersOf, restrictToDirectory } from './instance.ts';
+import { clustersOf, restrictToDirectory, withNamedNodes } from './instance.ts';
 import {
   canonicalDirectory,
   findInstanceRecord,
@@ -26,11 +26,14 @@ import {
   type InstanceRecord,
   readClusterId,
   readInstanceRecords,
+  readRecordFiles,
+  recordPath,
   removeInstanceRecord,
   writeInstanceRecord,
 } from './instance-records.ts';
-import { localInstances, nameOfDirectory } from './instances.ts';
+import { type InstanceSelection, localInstances, nameOfDirectory } from './instances.ts';
 import { lacksVariables, variablesToStore } from './options/last-start.ts';
+import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
 import { adoptNode, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 import { syncUptimes } from './uptime.ts';
 
@@ -47,27 +50,58 @@ function isOwnLog(path: string | undefined, env: NodeJS.ProcessEnv): path is str
 /** The log of a broker; undefined without a home directory. It keeps its last one, unless 0.6.0 has given that to another broker too. */
 export function brokerLogPath(name: string, last: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
   const canReuse =
-    isOwnLog(last, env) && readInstanceRecords(env).filter(({ node }) => node?.logPath === last).length < 2;
+    isOwnLog(last, env) && usedLogs([last], recordSummaries(env), env).filter((path) => path === last).length < 2;
   return canReuse ? last : logOfName(name, env);
 }
 
-/** Removes a record, and the logs of its broker that no other broker has taken over. */
-export function unregisterInstance({ name, directory, node }: InstanceRecord, env: NodeJS.ProcessEnv): void {
-  removeInstanceRecord(directory, env);
-  const used = readInstanceRecords(env).map((record) => record.node?.logPath);
-  for (const path of [node?.logPath, logOfName(name, env)])
-    if (isOwnLog(path, env) && !used.includes(path)) removeLog(path);
+/** The logs of those records that may have one of these. */
+function usedLogs(paths: readonly string[], summaries: readonly RecordSummary[], env: NodeJS.ProcessEnv) {
+  const names = new Set(paths.map((path) => basename(path)));
+  const users = summaries.filter(({ logName = '' }) => names.has(logName));
+  return readInstanceRecords(env, users).map(({ node }) => node?.logPath);
+}
+
+/** Removes the records of some instances, and the logs of their brokers that no other broker has taken over. */
+export function unregisterInstances(records: readonly InstanceRecord[], env: NodeJS.ProcessEnv): void {
+  if (records.length === 0) return;
+  const [names, directories] = [
+    new Set(records.map(({ name }) => name)),
+    new Set(records.map(({ directory }) => directory)),
+  ];
+  const summaries = recordSummaries(env);
+  const candidates = summaries.filter(
+    ({ name, directory }, i) => i < FEW_RECORDS || names.has(name) || directories.has(directory),
+  );
+  const files = readRecordFiles(candidates, env).flatMap(({ file, record }) =>
+    directories.has(record.directory) ? file : [],
+  );
+  for (const file of new Set([...files, ...[...directories].flatMap((each) => recordPath(each, env) ?? [])]))
+    if (existsSync(file)) rmSync(file, { force: true });
+  const logs = records
+    .flatMap(({ name, node }) => [node?.logPath, logOfName(name, env)])
+    .filter((path) => isOwnLog(path, env));
+  const used = new Set(usedLogs(logs, summaries, env));
+  for (const path of new Set(logs)) if (!used.has(path)) removeLog(path);
+}
+
+export function unregisterInstance(record: InstanceRecord, env: NodeJS.ProcessEnv): void {
+  unregisterInstances([record], env);
+}
+
+/** The records with this name whose data is missing. */
+function missingRecords(name: string, env: NodeJS.ProcessEnv): InstanceRecord[] {
+  const namesakes = recordSummaries(env).filter((summary) => summary.name === name);
+  return readInstanceRecords(env, namesakes).filter((record) => !hasData(record));
 }
 
 /** Removes the records with this name whose data is missing, so that the name can be reused. */
 export function unregisterMissing(name: string, env: NodeJS.ProcessEnv): void {
-  for (const record of readInstanceRecords(env))
-    if (record.name === name && !hasData(record)) attempt(() => unregisterInstance(record, env));
+  attempt(() => unregisterInstances(missingRecords(name, env), env));
 }
 
 /** Points an instance's record at its new data directory, after the user has moved or renamed it. */
 export function relocateInstance(name: string, path: string, env: NodeJS.ProcessEnv): void {
-  const record = readInstanceRecords(env).find((other) => other.name === name && !hasData(other));
+  const [record] = missingRecords(name, env);
   if (record === undefined) return;
   const { node, cluster } = record;
   const directory = realDirectory(path);
@@ -94,12 +128,20 @@ function hasEntry({ scope, pid }: RunningNode, env: NodeJS.ProcessEnv): boolean 
  */
 export function unregisterDeadEphemeral(env: NodeJS.ProcessEnv): void {
   removeAbandonedScopes(env, systemClock.nowMs());
-  const ephemeral = readInstanceRecords(env).filter(({ node }) => node?.isEphemeral);
+  const ephemeral = readInstanceRecords(
+    env,
+    recordSummaries(env).filter(({ isEphemeral }) => isEphemeral),
+  );
   const running = ephemeral.length === 0 ? [] : startedNodes(env);
   const runs = (node: RunningNode): boolean =>
     running.some(({ pid }) => pid === node.pid) || hasEntry(node, env) || isStillRunning(node);
   // In a read-only home directory the record stays, and the list leaves it out.
-  for (const record of ephemeral) if (record.node && !runs(record.node)) attempt(() => unregisterInstance(record, env));
+  attempt(() =>
+    unregisterInstances(
+      ephemeral.filter(({ node }) => node?.isEphemeral && !runs(node)),
+      env,
+    ),
+  );
 }
 
 /**
@@ -171,31 +213,35 @@ function syncCluster(
 
 /**
  * Lists the instances, and brings their records up to date, so that each keeps its name and options. Never throws.
- * @param newClusters the directories of clusters that may not be known yet
+ * @param selection as for {@link localInstances}
  */
-export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
+export function syncInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelection): LocalInstance[] {
   unregisterDeadEphemeral(env);
   const running = startedNodes(env);
   for (const node of running) adoptNode(node, env);
   syncUptimes(env, running);
-  const all = localInstances(env, newClusters);
-  const records = new Map(readInstanceRecords(env).map((record) => [record.directory, record]));
+  const all = localInstances(env, selection);
+  const directories = new Set(all.flatMap(({ nodes }) => nodes.map(({ directory }) => directory)));
+  const names = new Set(withNamedNodes(all).map(({ name }) => name));
+  const listed = recordSummaries(env).filter(({ name, directory }) => directories.has(directory) || names.has(name));
+  const records = new Map(readInstanceRecords(env, listed).map((record) => [record.directory, record]));
   for (const instance of all)
     for (const cluster of clustersOf(instance))
       syncCluster(instance, cluster, records.get(cluster.layout.directory), env);
   const completed = all
     .flatMap(({ nodes }) => nodes)
     .filter((node) => !node.cluster && syncBroker(node, records.get(node.directory), env));
-  return completed.length > 0 ? localInstances(env, newClusters) : all;
+  return completed.length > 0 ? localInstances(env, selection) : all;
 }
 
 /** The instance of a cluster's directory, with only the nodes there. The cluster of a test gets no record by this. */
 export function findInstanceIn(path: string, env: NodeJS.ProcessEnv): LocalInstance | undefined {
-  const directory = canonicalDirectory(path, readInstanceRecords(env));
+  const directory = canonicalDirectory(path, env);
   const isThere = ({ nodes }: LocalInstance): boolean =>
     nodes.some((node) => node.cluster && node.directory === directory);
   const instance =
-    syncInstances(env).find(isThere) ?? (existsSync(path) ? localInstances(env, [path]).find(isThere) : undefined);
+    syncInstances(env, { directories: [path] }).find(isThere) ??
+    (existsSync(path) ? localInstances(env, { newClusters: [path] }).find(isThere) : undefined);
   return instance && restrictToDirectory(instance, directory);
 }
 

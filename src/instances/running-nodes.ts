@@ -42,6 +42,7 @@ import {
   type ProcessIdentity,
 } from '../common/base/system/processes/process-identity.ts';
 import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './legacy-nodes.ts';
+import { FEW_RECORDS, mayRun, recordSummaries } from './record-index.ts';
 
 /** A node that runs on this machine, described by the entry that its own process wrote. */
 export interface RunningNode extends ProcessIdentity {
@@ -112,19 +113,20 @@ export function isNodeEntry(entry: Partial<RunningNode> | null | undefined): ent
   );
 }
 
-/** The JSON objects in a directory, by their paths. */
-function objectsIn<T>(directory: string | undefined): [path: string, content: Partial<T>][] {
-  if (directory === undefined) return [];
-  const names = (attempt(() => readdirSync(directory)) ?? []).filter((name) => name.endsWith('.json'));
-  // A file may have just been removed, or truncated by a full disk.
-  const read = (path: string): Partial<T> => attempt(() => JSON.parse(readFileSync(path, 'utf8'))) ?? {};
-  return names.slice(0, MAX_FILES).map((name) => [join(directory, name), read(join(directory, name))]);
-}
+/** Empty for a file that has just been removed, or truncated by a full disk. */
+const readObject = <T>(path: string): Partial<T> => attempt(() => JSON.parse(readFileSync(path, 'utf8'))) ?? {};
 
 /** The valid entries in a directory that no other user can write to. */
 function entriesIn(directory: string): [path: string, entry: RunningNode][] {
-  const all = attempt(() => isPrivateDirectory(directory)) ? objectsIn<RunningNode>(directory) : [];
-  return all.filter((pair): pair is [string, RunningNode] => isNodeEntry(pair[1]));
+  const names = attempt(() => (isPrivateDirectory(directory) ? readdirSync(directory) : [])) ?? [];
+  const paths = names
+    .filter((name) => name.endsWith('.json'))
+    .slice(0, MAX_FILES)
+    .map((name) => join(directory, name));
+  return paths.flatMap((path) => {
+    const entry = readObject<RunningNode>(path);
+    return isNodeEntry(entry) ? [[path, entry]] : [];
+  });
 }
 
 /** The command line of a broker. */
@@ -237,13 +239,16 @@ export function startedNodes(env: NodeJS.ProcessEnv): RunningNode[] {
     else if (runs === false) attempt(() => rmSync(path, { force: true }));
   }
   // A broker of 0.5.0 that was started with another TMPDIR has only its record.
-  const records = objectsIn<{ directory: string; node: RunningNode }>(defaultDirectory('instances', env));
-  const isUnknown = ({ pid }: ProcessIdentity): boolean => !nodes.some((known) => known.pid === pid);
-  for (const [, { node }] of records)
+  const summaries = recordSummaries(env);
+  const isUnknown = ({ pid }: { readonly pid: number }): boolean => !nodes.some((known) => known.pid === pid);
+  for (const { file } of summaries.filter((each) => each.process && isUnknown(each.process) && mayRun(each))) {
+    const { node } = readObject<{ node: RunningNode }>(join(defaultDirectory('instances', env) ?? '', file));
     if (isNodeEntry(node) && node.isStarting !== true && isUnknown(node) && isStillRunning(node)) nodes.push(node);
-  const clusters = records.flatMap(([, { directory, node }]) =>
-    node || typeof directory !== 'string' ? [] : directory,
-  );
+  }
+  const clusters = summaries
+    .filter(({ kind }) => kind !== 'broker')
+    .slice(0, FEW_RECORDS)
+    .map(({ directory }) => directory);
   const completePids = nodes.flatMap(({ pid, dataDir }) => (dataDir === undefined ? [] : pid));
   const legacyNodes = findLegacyNodes(env, clusters, completePids);
   // The entries of releases before 0.3.0 lack the data directory.

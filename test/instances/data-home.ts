@@ -121,7 +121,7 @@ export class DataHome {
       format(layout.dataDir(id), spec.clusterId);
       write(layout.propertiesPath(id), `node.id=${id}\n`);
     }
-    syncInstances(this.env, [directory]);
+    syncInstances(this.env, { newClusters: [directory] });
     const run = (id: number) => registerNode(this.env, entryOf(layout.dataDir(id), spec.clusterId, id));
     return { directory, layout, spec, run, file: recordPath(directory, this.env) ?? '' };
   }

@@ -32,6 +32,7 @@ describe('bans', () => {
     'instances/legacy-nodes.ts',
     'instances/seeding.ts',
     'instances/instance-records.ts',
+    'instances/record-index.ts',
     'instances/running-nodes.ts',
     'server/broker/partitions/replication/data-loss.ts',
     'server/broker/requests/rejections/rejected-writes-file.ts',

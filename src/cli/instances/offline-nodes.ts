@@ -26,7 +26,7 @@ type Endpoint = { readonly host: string; readonly port: number };
 
 /** The clusters with generated properties, the running ones first. A compose project may have several. */
 function managedClusters(env: NodeJS.ProcessEnv): LocalInstance[] {
-  const all = localInstances(env, [env[EXEC_DIRECTORY_VARIABLE] || []].flat());
+  const all = localInstances(env, { newClusters: [env[EXEC_DIRECTORY_VARIABLE] || []].flat() });
   const clusters = all.flatMap((instance) =>
     clustersOf(instance).map(({ layout }) => restrictToDirectory(instance, layout.directory)),
   );

@@ -96,7 +96,9 @@ function resizeHint(instance: LocalInstance, brokers: number, env: NodeJS.Proces
 /** Throws CommandError with a resize hint when the existing cluster has another number of brokers. */
 export function checkBrokerCount(directory: string, requested: number | undefined, env: NodeJS.ProcessEnv): void {
   if (requested === undefined || !existsSync(directory)) return;
-  const instance = syncInstances(env, [directory]).find((each) => each.directory === realDirectory(directory));
+  const instance = syncInstances(env, { newClusters: [directory] }).find(
+    (each) => each.directory === realDirectory(directory),
+  );
   if (!instance?.nodes[0]?.cluster?.spec || instance.isMissing || brokerCountOf(instance) === requested) return;
   const message = `the cluster has --brokers ${brokerCountOf(instance)}; a start does not change that`;
   throw new CommandError('INSTANCE_ERROR', message, { hint: resizeHint(instance, requested, env) });

@@ -13,7 +13,7 @@ import { InstanceError } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { DEFAULT_BROKER, isEphemeral, isStaleInstance, withNamedNodes } from '../instance.ts';
 import { checkDirectory, checkDirectoryKind, checkNewName } from '../instance-names.ts';
-import { canonicalDirectory, readInstanceRecords } from '../instance-records.ts';
+import { canonicalDirectory } from '../instance-records.ts';
 import { nameOfDirectory } from '../instances.ts';
 import { portOfAddress } from '../nodes.ts';
 import { type BrokerConfigs, brokerConfigs } from '../options/broker-configs.ts';
@@ -71,7 +71,7 @@ interface Location {
 }
 
 const directoryOf = (path: string | undefined, { env }: LifecycleContext): string | undefined =>
-  path && canonicalDirectory(path, readInstanceRecords(env));
+  path && canonicalDirectory(path, env);
 
 const listenerPorts = (configs: BrokerConfigs): (number | undefined)[] =>
   listOf(propertyValues(configs).get('listeners')).map(portOfAddress);

@@ -215,7 +215,7 @@ async function findOrCreate(
     throw error;
   });
   if (name !== undefined && existing === undefined) unregisterMissing(name, env);
-  const instance = syncInstances(env, [directory]).find(({ nodes }) =>
+  const instance = syncInstances(env, { newClusters: [directory] }).find(({ nodes }) =>
     nodes.some((node) => node.directory === realDir),
   );
   if (instance === undefined) throw new ClusterError(`${directory} was removed during the start`);

@@ -231,7 +231,7 @@ async function startAll(
   });
   const clusters = started.map(({ projectCluster }) => projectCluster);
   const directories = clusters.map(({ directory }) => directory);
-  syncInstances(io.env, directories);
+  syncInstances(io.env, { newClusters: directories });
   const init = await runScripts().catch((error: unknown) => (isCancelled() ? undefined : Promise.reject(error)));
   if (init === undefined || isCancelled()) return clusters;
   const grants = options.start === false ? [] : await applyGrants(init, fullFile, project.clusters(), isCancelled);

@@ -7,7 +7,6 @@ import {
   canonicalDirectory,
   findInstanceRecord,
   type InstanceRecord,
-  readInstanceRecords,
   recordPath,
   writeInstanceRecord,
 } from '../../../instances/instance-records.ts';
@@ -70,9 +69,8 @@ export class LocalNodeRegistration {
   /** The name in `ottla ps`. A node of a cluster or compose project reads it late, because the launcher records it after the start. */
   instanceName(clusterDirectory: string | undefined): string | undefined {
     if (clusterDirectory === undefined) return this.#record?.name;
-    const records = readInstanceRecords(this.#log.io.env);
-    const directory = canonicalDirectory(clusterDirectory, records);
-    return records.find((record) => record.directory === directory)?.name;
+    const { env } = this.#log.io;
+    return findInstanceRecord(canonicalDirectory(clusterDirectory, env), env)?.name;
   }
 
   #entryOf(broker: Broker, overrides: Partial<RunningNode>, hasOwnClientConfig = false): RunningNode {
@@ -144,7 +142,7 @@ export class LocalNodeRegistration {
   onOpen(broker: Broker): void {
     const { env } = this.#log.io;
     const { clusterDir, faultsFile, name } = this.#options;
-    const directory = canonicalDirectory(resolve(broker.node.logDirs[0] ?? ''), readInstanceRecords(env));
+    const directory = canonicalDirectory(resolve(broker.node.logDirs[0] ?? ''), env);
     // Only the nodes of a managed cluster have a cluster directory or a network partition file.
     const isStandalone = this.#isDiscoverable && clusterDir === undefined && faultsFile === undefined;
     const previous = isStandalone ? findInstanceRecord(directory, env) : undefined;
