@@ -109,6 +109,7 @@ export interface CommandContext extends ProcessIo {
   readonly isDestructive?: boolean;
   /** True while `--watch` repeats the command. */
   readonly isWatching: boolean;
+  readonly startedAtMs?: number;
   readonly commands: CommandList;
   readonly target: TargetState;
   readonly warnings: WarningState;
@@ -132,6 +133,7 @@ export function createContext(
     jsonStyle: 'document',
     writes: false,
     isWatching: false,
+    startedAtMs: io.clock.nowMs(),
     commands,
     target: { origins: new Map() },
     warnings: { printed: new Set(), hints: new Map() },

@@ -25,10 +25,10 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
    */
   readonly writes?: true;
   /**
-   * The command deletes data. If ottla picked the cluster, it prompts at a terminal and prints a notice otherwise.
-   * Requires `writes`.
+   * The command deletes data, unless it has `--dry-run`. If ottla picked the cluster, it confirms that choice. Requires
+   * `writes`.
    */
-  readonly isDestructive?: true;
+  readonly isDestructive?: true | ((args: readonly string[], options: never) => boolean);
   /** Adds `--watch`, which repeats the action every second. */
   readonly watch?: true | 'hidden';
   /** Adds `--output` and `--json`. */

@@ -102,7 +102,7 @@ export interface ToolRun {
   settings?: () => Properties;
   readonly legacyUsages: LegacyUsages;
   /** Throws TargetError when the option that a prompt adds is not allowed on the target. */
-  checkPromptedOption?: (option: string) => void;
+  checkPromptedOption?: (option: string) => void | Promise<void>;
   /** Warns about the user's settings that the tool has replaced. */
   checkSettings?: (effective: ReadonlyMap<string, string>) => void;
   /** The real stdout with `--output json`, when the tool's other output goes to stderr. */

@@ -1,18 +1,27 @@
-/**
- * Decides which local instance (a broker, cluster or compose project that ottla manages on this machine) a lifecycle
- * command acts on. An implicit choice among several is always printed.
- */
+/** Applies `current-instance.ts` to a lifecycle command: finds the instance that it acts on, and asks or announces. */
+import { attempt } from '../../common/base/errors.ts';
 import { closestName } from '../../common/base/text/closest.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { hintText, joinMessages, type Message, safeMessage } from '../../common/base/text/hint.ts';
+import { actionFor, type Candidate, currentInstance } from '../../instances/current-instance.ts';
+import { downClusters } from '../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { clustersOf, instanceLabel, isStaleInstance, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
-import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
+import {
+  clustersOf,
+  hasProcessOf,
+  instanceLabel,
+  isStaleInstance,
+  KIND_TEXT,
+  withNamedNodes,
+} from '../../instances/instance.ts';
+import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
+import { runningClusters } from '../../instances/running-clusters.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
 import { type CommandResult, printResult } from '../framework/render.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { reportError } from '../runner/run-command.ts';
+import { targetText } from '../targeting/local-default.ts';
 import { canPrompt, promptChoice } from '../terminal/terminal.ts';
 
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
@@ -58,22 +67,18 @@ export function otherSelectedInstance(
   return withNamedNodes(target ? [target] : []).some(({ name }) => name === selected?.name) ? undefined : selected;
 }
 
-/** Prints which instance was chosen implicitly, unless it is the only one. */
+/** Prints which instance was chosen implicitly. On a terminal, the selected one and the only running one go without saying. */
 export async function announceInstance(
   instance: LocalInstance,
   all: readonly LocalInstance[],
   io: CommandContext,
 ): Promise<void> {
-  if (all.length < 2) return;
-  const { name, kind, directory } = instance;
-  // On a terminal, the views that need the directory have it themselves.
-  const place = directory && !io.terminal.stdout ? ` in ${directory}` : '';
-  printOnce(
-    io,
-    safeLine(
-      name === kind ? `Using ${instanceLabel(instance)}${place}` : `Using "${name}" (${KIND_TEXT[kind]}${place})`,
-    ),
-  );
+  const { name, kind, bootstrapServers = KIND_TEXT[kind] } = instance;
+  const selected = attempt(() => selectedInstance(all, io.env));
+  const isOnlyRunning = all.every((each) => each.isRunning === (each.name === name));
+  const isObvious = selected === undefined ? isOnlyRunning : selected.name === name;
+  if (all.length < 2 || (io.terminal.stderr && isObvious)) return;
+  printOnce(io, safeLine(`Using ${targetText(name, bootstrapServers)}`));
   await io.stderr.drained();
 }
 
@@ -86,7 +91,9 @@ interface InstanceSelection {
   readonly question: string;
   /** The default among several candidates in non-interactive use. Without it, a name is required. */
   readonly preferred?: LocalInstance | undefined;
-  /** A read-only command uses the selected instance if `accepts` allows it, and otherwise a default. */
+  /** True when the command acts on a selected local instance, and on no other instead. */
+  readonly followsSelection?: boolean;
+  /** A read-only command takes `preferred` also on a terminal. */
   readonly isReadOnly?: boolean;
   /** True for a command that deletes data. It needs a name while another instance is selected. */
   readonly isDestructive?: boolean;
@@ -96,9 +103,16 @@ interface InstanceSelection {
   readonly commandFor?: (name: string) => string;
 }
 
+/** JSON on stdout leaves no room for a prompt. */
+export const canAsk = (io: CommandContext): boolean => canPrompt(io) && io.output !== 'json';
+
 /** The selected instance comes first, so that it is the prompt's default. */
-async function promptForInstance(selection: InstanceSelection, env: NodeJS.ProcessEnv): Promise<LocalInstance[]> {
-  const isSelected = ({ name }: LocalInstance): boolean => name === selectedInstance(selection.all, env)?.name;
+async function promptForInstance(
+  selection: Pick<InstanceSelection, 'all' | 'candidates' | 'question'>,
+  env: NodeJS.ProcessEnv,
+): Promise<LocalInstance[]> {
+  const selected = selectedInstance(selection.all, env);
+  const isSelected = ({ name }: LocalInstance): boolean => name === selected?.name;
   const candidates = selection.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
   const width = Math.max(...candidates.map(({ name }) => name.length));
   const lines = candidates.map(({ name, kind, isRunning, bootstrapServers = 'no port for clients' }) =>
@@ -125,23 +139,73 @@ function selectionMismatchError(
   );
 }
 
+/** The selected name, unless it is that of a remote profile. It may be left from an instance that is gone. */
+function selectedLocalName(all: readonly LocalInstance[], env: NodeJS.ProcessEnv): string | undefined {
+  const name = selectedProfile(env);
+  return name !== undefined && profileNames(env).includes(name) ? selectedInstance(all, env)?.name : name;
+}
+
+function goneSelectionError(name: string, { env }: CommandContext): CommandError {
+  const clear =
+    selectionOrigin(env) === 'OTTLA_PROFILE' ? 'unset OTTLA_PROFILE.' : hintText`run: [[ottla profile use --none]]`;
+  const hint = hintText`Name an instance, or ${clear}`;
+  return new CommandError('NOT_FOUND', `the selected instance ${safeLine(JSON.stringify(name))} does not exist`, {
+    hint,
+    outcome: 'refused',
+  });
+}
+
+/** An instance without a ready broker comes last. */
+const UNRANKED: Candidate = { portClaim: 'none', sinceMs: 0, startedAtMs: undefined };
+
+function choiceOf(
+  { names: [named], all, candidates, followsSelection, isReadOnly }: InstanceSelection,
+  io: CommandContext,
+) {
+  const running = named === undefined ? runningClusters(io.env) : [];
+  const mayStopOther = followsSelection && !isReadOnly && canAsk(io);
+  return currentInstance({
+    named,
+    selected: named === undefined && followsSelection ? selectedLocalName(all, io.env) : undefined,
+    candidates: candidates.map((instance) => ({
+      ...(running.find(({ brokers }) => brokers.some((node) => hasProcessOf(instance, node))) ?? UNRANKED),
+      instance,
+    })),
+    down: mayStopOther ? downClusters(running, io.env).filter(({ instance }) => !instance.isRunning) : [],
+  });
+}
+
 /**
- * Without a name it takes the only candidate, or prompts. Throws CommandError for an unknown name, when it cannot
- * prompt, and when the command would delete one instance while the user has selected another.
+ * The named instances, else the selected one, else the only candidate; none without a candidate. Among several it
+ * prompts. Throws CommandError for an unknown name, when it cannot prompt, and when the command would delete one
+ * instance while the user has selected another.
  */
 export async function chooseInstances(
   selection: InstanceSelection,
   io: CommandContext,
 ): Promise<readonly LocalInstance[]> {
-  const { names, all, candidates, preferred, isReadOnly = false, accepts = () => true } = selection;
-  if (names.length > 0) return [...new Set(names)].map((name) => getInstanceByName(name, all));
-  const selected = isReadOnly ? selectedInstance(all, io.env) : undefined;
-  const readOnlyTarget = isReadOnly ? (selected !== undefined && accepts(selected) ? selected : preferred) : undefined;
-  if (readOnlyTarget === undefined && candidates.length > 1 && canPrompt(io) && io.output !== 'json')
-    return promptForInstance(selection, io.env);
-  const target = readOnlyTarget ?? (candidates.length > 1 ? preferred : candidates[0]);
-  if (target === undefined && candidates.length === 0) return [];
-  if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
+  const { names, all, candidates, preferred, question } = selection;
+  const choice = choiceOf(selection, io);
+  if (choice?.reason === 'named') return [...new Set(names)].map((name) => getInstanceByName(name, all));
+  let target = selection.isReadOnly ? preferred : undefined;
+  if (choice === undefined || 'name' in choice) {
+    target = choice && selectedInstance(all, io.env);
+    if (target === undefined && choice !== undefined && candidates.length > 0)
+      throw goneSelectionError(choice.name, io);
+    if (target === undefined) return [];
+  } else if (target === undefined) {
+    const action = actionFor(choice, 'stop', canAsk(io));
+    const ranked = [choice.instance, ...choice.others].map(({ instance }) => instance);
+    const dead = choice.doubt?.kind === 'died' ? choice.doubt.rival.instance : undefined;
+    if (action === 'ask' && dead !== undefined)
+      return promptForInstance(
+        { all, candidates: [dead, ...ranked], question: `"${dead.name}" has died. ${question}` },
+        io.env,
+      );
+    if (action === 'ask') return promptForInstance({ all, candidates: ranked, question }, io.env);
+    target = action === 'use' ? ranked[0] : preferred;
+    if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
+  }
   const other = selection.isDestructive ? otherSelectedInstance(target, all, io.env) : undefined;
   if (other !== undefined) throw selectionMismatchError(other, target, selection, io);
   await announceInstance(target, all, io);
@@ -153,20 +217,20 @@ export function preferInstancesWithData(all: readonly LocalInstance[]): readonly
   return all.every(isStaleInstance) ? all : all.filter((instance) => !isStaleInstance(instance));
 }
 
-/**
- * The instance of a command that changes nothing: the named or the selected one, else the only one that runs.
- * @param preferred the choice among several, instead of a prompt
- */
+/** The instance of `status` and `logs`. Unless one is named or selected, it is the one that other commands connect to. */
 export async function chooseInstanceToInspect(
   names: readonly string[],
   all: readonly LocalInstance[],
   io: CommandContext,
-  preferred?: LocalInstance,
 ): Promise<LocalInstance> {
   const running = all.filter(({ isRunning }) => isRunning);
   const candidates = running.length === 1 ? running : preferInstancesWithData(all);
+  const isAmbiguous = names.length === 0 && candidates.length > 1;
+  const [preferred] = isAmbiguous
+    ? await (await import('../targeting/target-instances.ts')).targetInstances(all, io)
+    : [];
   const [instance] = await chooseInstances(
-    { names, all, candidates, preferred, question: 'Select an instance', isReadOnly: true },
+    { names, all, candidates, preferred, question: 'Select an instance', followsSelection: true, isReadOnly: true },
     io,
   );
   if (instance === undefined) throw noInstanceError();

@@ -1,7 +1,7 @@
 /** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
 import type { ControllerCount } from '../../client/environment.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
-import { hintText, type Message } from '../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
 import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
@@ -10,6 +10,7 @@ import { nodeStartCommand } from '../../instances/ports.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { countControllers } from '../../local/cluster/faults/unavailable-nodes.ts';
 import { securityOptionsHint, startCommandFor } from '../targeting/local-broker.ts';
+import { runningElsewhereText } from './running-elsewhere.ts';
 
 export interface OfflineNode {
   /** `stopped`: this node is stopped while others run. */
@@ -112,20 +113,22 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
     kind === 'broker' && !isRunning && bootstrapServers?.endsWith(`:${endpoint.port}`) === true;
   const instances = localInstances(env);
   const broker = instances.find(hadPort);
-  // `ottla start` means this broker, and would start nothing.
-  const running = instances.find(({ name, isRunning }) => name === DEFAULT_BROKER && isRunning)?.bootstrapServers;
-  if (running && node === undefined && broker === undefined)
-    return toResult(baseMessage, `Your broker runs at ${running}.`);
   const restartHint = broker && hintText`start your stopped broker with: [[${broker.startCommand}]]`;
-  if (node === undefined)
-    return toResult(
-      baseMessage,
-      broker === undefined ? startHint : hintText`Start your stopped broker with: [[${broker.startCommand}]]`,
-    );
+  const withRunning = (hint: Message | undefined): Message =>
+    joinMessages([runningElsewhereText(endpoint, env), hint], ' ');
+  // `ottla start` means this broker, and would start nothing.
+  const isDefaultRunning = instances.some(({ name, isRunning }) => name === DEFAULT_BROKER && isRunning);
+  if (node === undefined) {
+    const hint = broker ? hintText`Start your stopped broker with: [[${broker.startCommand}]]` : startHint;
+    return toResult(baseMessage, withRunning(isDefaultRunning && !broker ? undefined : hint));
+  }
   // A single broker and a cluster both use the default port, so a user who has both may mean either.
   if (node.state === 'cluster stopped' && restartHint !== undefined)
-    return toResult(baseMessage, hintText`Start your stopped cluster with: [[${node.command}]], or ${restartHint}`);
+    return toResult(
+      baseMessage,
+      withRunning(hintText`Start your stopped cluster with: [[${node.command}]], or ${restartHint}`),
+    );
   const purpose = node.state === 'starting' ? 'To see its state,' : 'To start it,';
   const hintPrefix = node.addresses === '' ? purpose : `Use ${node.addresses}, or`;
-  return toResult(`${baseMessage}: ${node.text}`, hintText`${hintPrefix} run: [[${node.command}]]`);
+  return toResult(`${baseMessage}: ${node.text}`, withRunning(hintText`${hintPrefix} run: [[${node.command}]]`));
 }

@@ -11,13 +11,14 @@ import type { LocalInstance } from '../../instances/instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
 import { localInstances } from '../../instances/instances.ts';
-import { profileNames, selectionOrigin } from '../../instances/profile-directory.ts';
+import { profileNames } from '../../instances/profile-directory.ts';
 import { syncInstances } from '../../instances/registry.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { sharesAddress } from '../targeting/local-default.ts';
 import { otherSelectedInstance, selectedInstance } from './choose-instance.ts';
+import { otherTargetHint, printMovedTarget } from './start-notices.ts';
 
 const DEFAULT_ADDRESS = 'localhost:9092';
 
@@ -147,25 +148,8 @@ export function previousTopicsHint(
   return hintText`The earlier topics at this address are in ${instanceLabel(previous)}, which is stopped. To go back: [[${switchBackCommand}]]`;
 }
 
-/** On a terminal, the label of the instance that ottla chooses for commands without an address, unless it is this one. */
-async function otherDefaultTarget(
-  started: LocalInstance,
-  all: readonly LocalInstance[],
-  io: CommandContext,
-): Promise<string | undefined> {
-  const others = all.filter((instance) => instance.isRunning && instance !== started);
-  if (!io.terminal.stderr || others.length === 0) return undefined;
-  const { findDefaultAddress } = await import('../targeting/target.ts');
-  const address = await findDefaultAddress(io).catch(() => undefined);
-  if (address?.origin !== 'one of several local brokers') return undefined;
-  const target = others.find(
-    ({ bootstrapServers }) => bootstrapServers && sharesAddress(bootstrapServers, address.bootstrapServers),
-  );
-  return target && instanceLabel(target);
-}
-
 /**
- * After a start, prints hints if a stopped instance at the same address has topics, or if commands use another instance.
+ * After a start, prints hints if a stopped instance at the same address has topics, and which instance commands use.
  */
 export async function printStartHints(name: string, isFresh: boolean, io: CommandContext): Promise<void> {
   const all = localInstances(io.env);
@@ -173,12 +157,7 @@ export async function printStartHints(name: string, isFresh: boolean, io: Comman
   if (started === undefined) return;
   const previous =
     isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
-  const selected = attempt(() => otherSelectedInstance(started, all, io.env));
-  const hint =
-    selectionOrigin(io.env) === 'OTTLA_PROFILE'
-      ? `set OTTLA_PROFILE=${name}`
-      : hintText`run: [[ottla profile use ${name}]]`;
-  const target = selected ? `the selected ${instanceLabel(selected)}` : await otherDefaultTarget(started, all, io);
-  const selectionHint = target && hintText`Commands use ${target}. To use "${name}", ${hint}`;
-  for (const line of [previous, selectionHint]) if (line !== undefined) io.stderr.write(hintText`${line}\n`);
+  for (const line of [previous, await otherTargetHint(started, all, io)])
+    if (line !== undefined) io.stderr.write(hintText`${line}\n`);
+  await printMovedTarget(io);
 }

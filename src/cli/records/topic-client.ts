@@ -12,6 +12,7 @@ import { aclsMayHideTopics } from '../connection/security/hidden-topics.ts';
 import { WaitReporter } from '../connection/wait-reporter.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
+import { topicElsewhereHint } from '../instances/running-elsewhere.ts';
 import { suggestOnTarget } from '../targeting/suggested-command.ts';
 import { canPrompt, promptName } from '../terminal/terminal.ts';
 import { toCommandError } from './messages.ts';
@@ -65,7 +66,7 @@ async function missingTopicError(
   const names = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name);
   const similar = closestName(topic, names);
   const fallbackHint = names.length > 0 ? listHint(io) : mayBeHidden ? NO_VISIBLE_TOPICS_HINT : NO_TOPICS_HINT;
-  const hint = similar === undefined ? fallbackHint : `Did you mean ${similar}?`;
+  const hint = topicElsewhereHint(topic, io) ?? (similar === undefined ? fallbackHint : `Did you mean ${similar}?`);
   return new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `unknown topic ${JSON.stringify(topic)}`, { hint });
 }
 

@@ -24,7 +24,10 @@ function optionsOf(command: CommandParser): Record<string, unknown> {
 }
 
 export function contextFor(command: CommandParser, io: CommandContext): CommandContext {
-  const { json: jsonStyle = 'lines', writes = false, isDestructive = false } = command.declaration ?? {};
+  const { json: jsonStyle = 'lines', writes = false, isDestructive: deletes = false } = command.declaration ?? {};
+  const options = optionsOf(command);
+  const isDestructive =
+    options['dryRun'] !== true && (typeof deletes === 'boolean' ? deletes : deletes(command.args, options as never));
   const output = command.outputFormat;
   // Stdout must contain only the JSON document, so prompts and progress bars are disabled.
   const isPlain = output === 'json' && jsonStyle === 'document';

@@ -1,14 +1,22 @@
 /** Resolves the target cluster of a command, prints which one it is, and warns about settings that have no effect. */
 import { safeLine } from '../../common/base/text/escape.ts';
-import { isClassicClusterId } from '../../instances/classic-clusters.ts';
-import { hasProcessOf } from '../../instances/instance.ts';
-import { localInstances } from '../../instances/instances.ts';
+import { localInstances, RUNNING } from '../../instances/instances.ts';
+import { selectionOrigin } from '../../instances/profile-directory.ts';
+import { recordSummaries } from '../../instances/record-index.ts';
 import { runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { ClientUse, Target, TargetOrigin } from '../framework/target-state.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { hasLocalBroker } from './local-broker.ts';
-import { addressesOf, isOnlyLocalCluster, type LocalBrokers, localClusters, sharesAddress } from './local-default.ts';
+import {
+  addressesOf,
+  isOnlyLocalCluster,
+  type LocalBrokers,
+  localClusters,
+  nameOfCluster,
+  sharesAddress,
+  targetText,
+} from './local-default.ts';
 import { findTarget, PROPERTY_ADDRESS_LABEL, type TargetRequest } from './target.ts';
 
 /** How a command uses its target cluster. */
@@ -36,29 +44,8 @@ export interface TargetUsage {
 /** Origins that are not visible in a script's text. */
 const IMPLICIT_ORIGINS: readonly TargetOrigin[] = ['one of several local brokers', 'ottla profile use'];
 
-function shouldAnnounce(
-  { origin, bootstrapServers, commandConfig }: Target,
-  changesData: boolean,
-  io: CommandContext,
-): boolean {
-  // No need to echo an explicit or unambiguous address.
-  if (origin === '--bootstrap-server' || origin === '--profile' || origin === 'the only local broker') return false;
-  if (!isInteractive(io)) return changesData && IMPLICIT_ORIGINS.includes(origin);
-  // An exported variable may be stale. The file that ottla wrote for a local broker is safe, since it points only to
-  // that broker.
-  const isGeneratedFile = (): boolean => runningNodes(io.env).some((node) => node.commandConfig === commandConfig);
-  if (origin === 'OTTLA_COMMAND_CONFIG' && !isGeneratedFile()) return true;
-  return !isOnlyLocalCluster(bootstrapServers, io.env);
-}
-
 function isInteractive({ terminal, isWatching }: CommandContext): boolean {
   return terminal.stderr || isWatching;
-}
-
-/** The name in `ottla ps` of a running cluster. */
-function nameOf([node]: LocalBrokers, { env }: CommandContext): string | undefined {
-  if (node?.name !== undefined && !isClassicClusterId(node.clusterId)) return node.name;
-  return node && localInstances(env).find((instance) => hasProcessOf(instance, node))?.name;
 }
 
 /** The running local cluster at the address that ottla has chosen. */
@@ -71,22 +58,32 @@ function hasOtherInstance(target: Target, io: CommandContext): boolean {
   const targetClusterId = localClusterOf(target, io)?.[0]?.clusterId;
   const isOther = ({ clusterId }: { readonly clusterId?: string | undefined }) =>
     !targetClusterId || clusterId !== targetClusterId;
-  return [...localInstances(io.env), ...runningNodes(io.env)].some(isOther);
+  return (
+    recordSummaries(io.env).some(isOther) || [...localInstances(io.env, RUNNING), ...runningNodes(io.env)].some(isOther)
+  );
+}
+
+function shouldAnnounce(target: Target, usage: TargetUsage, io: CommandContext): boolean {
+  const { origin, bootstrapServers, commandConfig, profile, isExplicit } = target;
+  const mayDeleteElsewhere = (): boolean =>
+    usage.isDestructive === true && (usage.isDefaultAddress === true || !isExplicit) && hasOtherInstance(target, io);
+  if (!isInteractive(io))
+    return (usage.changesData === true && IMPLICIT_ORIGINS.includes(origin)) || mayDeleteElsewhere();
+  // An exported variable may be stale. The file that ottla wrote for a local broker is safe, since it points only to
+  // that broker.
+  const isGeneratedFile = (): boolean => runningNodes(io.env).some((node) => node.commandConfig === commandConfig);
+  if (origin === 'OTTLA_COMMAND_CONFIG' && !isGeneratedFile()) return true;
+  const isSelectedInstance = origin === selectionOrigin(io.env) && profile?.clusterId !== undefined;
+  if (isSelectedInstance || origin === '--profile' || origin === 'the only local broker') return false;
+  return (origin !== '--bootstrap-server' || mayDeleteElsewhere()) && !isOnlyLocalCluster(bootstrapServers, io.env);
 }
 
 function announcementText(target: Target, isDefaultAddress: boolean, io: CommandContext): string {
   const { bootstrapServers, source, profile, isExplicit } = target;
   const local = isExplicit && !isDefaultAddress ? undefined : localClusterOf(target, io);
-  const name = profile?.name ?? (local && nameOf(local, io));
+  const name = profile?.name ?? (local && nameOfCluster(local, io.env));
   if (name === undefined) return `Using ${bootstrapServers} (${isDefaultAddress ? 'default' : source})`;
-  return `Using "${name}" (${bootstrapServers}${profile?.isReadOnly ? ', read-only' : ''})`;
-}
-
-async function promptForCluster(io: CommandContext): Promise<LocalBrokers | undefined> {
-  const { promptChoice } = await import('../terminal/terminal.ts');
-  const clusters = localClusters(io.env);
-  const choices = clusters.map((cluster) => safeLine(`${nameOf(cluster, io) ?? 'unnamed'} (${addressesOf(cluster)})`));
-  return clusters[choices.indexOf(await promptChoice('Several instances are running. Select one:', choices))];
+  return `Using ${targetText(name, bootstrapServers + (profile?.isReadOnly ? ', read-only' : ''))}`;
 }
 
 /** Finds the target of a command that is about to connect. Throws like {@link findTarget}. */
@@ -97,8 +94,10 @@ export async function resolveAndAnnounceTarget(
 ): Promise<Target> {
   const { changesData = io.writes, isDestructive = io.isDestructive === true, mayChangeData = changesData } = usage;
   let target = await findTarget(request, io);
-  if (isDestructive && target.origin === 'one of several local brokers' && io.terminal.stdin && io.terminal.stdout)
-    target = await findTarget({ ...request, localCluster: await promptForCluster(io) }, io);
+  if (isDestructive && target.clusterId !== undefined) {
+    const localCluster = await (await import('./confirm-target.ts')).confirmDefaultTarget(io);
+    target = await findTarget({ ...request, localCluster }, io);
+  }
   if (mayChangeData && target.selectedReadOnly !== undefined) {
     const { withReadOnlyCluster } = await import('./read-only-cluster.ts');
     const setting = usage.usesControllers === true ? 'bootstrap.controllers' : 'bootstrap.servers';
@@ -110,15 +109,7 @@ export async function resolveAndAnnounceTarget(
 
 /** Prints each line once, however often a command asks for its target. */
 async function announce(target: Target, usage: TargetUsage, io: CommandContext): Promise<void> {
-  const {
-    clientKinds = ['admin'],
-    changesData = false,
-    isDestructive,
-    isDefaultAddress = false,
-    isKafkaTool = false,
-  } = usage;
-  const isAmbiguous =
-    isDestructive === true && (isDefaultAddress || !target.isExplicit) && hasOtherInstance(target, io);
+  const { clientKinds = ['admin'], changesData = false, isDefaultAddress = false, isKafkaTool = false } = usage;
   io.target.resolved = target;
   const isQuiet = isKafkaTool && !isInteractive(io);
   // A read-only script is warned only about its command line, not about environment variables.
@@ -137,7 +128,7 @@ async function announce(target: Target, usage: TargetUsage, io: CommandContext):
     warnings.push(
       ...(await import('./settings/warnings.ts')).settingWarnings(target.layers, clientKinds, usage.readsSchemas),
     );
-  const isWanted = usage.printsAddress !== true && (isAmbiguous || shouldAnnounce(target, changesData, io));
+  const isWanted = usage.printsAddress !== true && shouldAnnounce(target, usage, io);
   // Without a broker, the error names the address.
   const isDefault = target.origin === 'the usual address' && !isKafkaTool;
   const lines = [

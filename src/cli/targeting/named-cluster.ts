@@ -27,17 +27,22 @@ export function describeInstance({ kind, name }: LocalInstance): string {
   return name === kind ? KINDS[kind] : `${KINDS[kind]} ${name}`;
 }
 
+export function stoppedError(instance: LocalInstance): ClusterNotRunningError {
+  const [description, command] = [describeInstance(instance), instance.startCommand];
+  return instance.isRunning
+    ? new ClusterNotRunningError(
+        `the brokers of ${description} are stopped`,
+        hintText`To start them, run: [[${command}]]`,
+      )
+    : new ClusterNotRunningError(`${description} is stopped`, hintText`To start it, run: [[${command}]]`);
+}
+
 function localCluster(instance: LocalInstance, io: ProcessContext): NamedCluster {
-  const { name, clusterId, isRunning, bootstrapServers, commandConfig, startCommand } = instance;
+  const { name, clusterId, bootstrapServers, commandConfig, nodes } = instance;
   const description = describeInstance(instance);
   // Another broker may have the port of a stopped one.
-  if (!isRunning || bootstrapServers === undefined)
-    throw new ClusterNotRunningError(`${description} is stopped`, hintText`To start it, run: [[${startCommand}]]`);
-  if (!instance.nodes.some((node) => isAlive(node) && node.address))
-    throw new ClusterNotRunningError(
-      `the brokers of ${description} are stopped`,
-      hintText`To start them, run: [[${startCommand}]]`,
-    );
+  if (bootstrapServers === undefined || !nodes.some((node) => isAlive(node) && node.address))
+    throw stoppedError(instance);
   const layer = commandConfig === undefined ? undefined : fileLayer(commandConfig, io);
   return { name, description, bootstrapServers, clusterId, layer, isReadOnly: false };
 }

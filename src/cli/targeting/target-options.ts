@@ -22,3 +22,6 @@ export function mergedOptions<Options extends TargetOptions>(first: Options | un
   const commandProperty = { ...first?.commandProperty, ...second.commandProperty };
   return { ...first, ...(Object.fromEntries(defined) as Options), commandProperty };
 }
+
+/** True when a config's name, or a list of `NAME=VALUE`, has one that can make the broker delete records. */
+export const isRetentionConfig = (text: string): boolean => /(?:retention\.\w+|cleanup\.policy)\s*(?:=|,|$)/.test(text);

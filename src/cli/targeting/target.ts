@@ -21,7 +21,9 @@ import {
 } from '../../common/security/client-settings/addresses.ts';
 import { toKafkaSettings } from '../../common/security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../common/security/client-settings/layers.ts';
-import { savedProfile, selectedProfile } from '../../instances/profile-directory.ts';
+import { currentInstance } from '../../instances/current-instance.ts';
+import { savedProfile, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
+import { type LocalCluster, runningClusters } from '../../instances/running-clusters.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type {
   NamedCluster,
@@ -34,14 +36,7 @@ import type {
 import { commandConfigPath, fileLayer } from './command-config.ts';
 import { guardOf } from './identity.ts';
 import { LOCAL_BROKER } from './local-broker.ts';
-import {
-  addressesOf,
-  isAddressSubset,
-  type LocalBrokers,
-  localClusters,
-  responsiveBrokers,
-  sharesAddress,
-} from './local-default.ts';
+import { addressesOf, isAddressSubset, localClusters, responsiveBrokers, sharesAddress } from './local-default.ts';
 import { namedCluster, namedClusterAt } from './named-cluster.ts';
 import { readOnlyProfileOf } from './profile-file.ts';
 import { mergedOptions, TargetError } from './target-options.ts';
@@ -53,7 +48,7 @@ export interface TargetRequest extends TargetOptions {
   /** True for the test API commands, which use OTTLA_URL. */
   readonly takesUrl?: boolean;
   /** The local cluster to use instead of the default choice. */
-  readonly localCluster?: LocalBrokers | undefined;
+  readonly localCluster?: LocalCluster | undefined;
 }
 
 export const PROPERTY_ADDRESS_LABEL = 'the address in -X';
@@ -79,18 +74,23 @@ function urlAddress(text: string): TargetAddress {
   return { bootstrapServers, origin: 'OTTLA_URL', source: 'from OTTLA_URL', url };
 }
 
-function localAddress(env: TargetContext['env'], chosen: LocalBrokers | undefined): TargetAddress {
-  const [likeliest, ...others] = localClusters(env);
-  const cluster = chosen ?? likeliest;
-  if (cluster === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
-  const found = {
-    bootstrapServers: addressesOf(responsiveBrokers(cluster)),
-    clusterId: cluster[0]?.clusterId,
-    instanceName: cluster[0]?.name,
+/** The address of the current instance. A named or selected one may also be a profile. */
+async function instanceAddress({ profile, localCluster }: TargetRequest, io: TargetContext): Promise<TargetAddress> {
+  const selected = profile === undefined ? selectedProfile(io.env) : undefined;
+  const candidates = (profile ?? selected) === undefined ? runningClusters(io.env) : [];
+  const choice = currentInstance({ named: profile, selected, candidates });
+  if (choice === undefined) return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'default' };
+  if ('name' in choice)
+    return profileAddress(choice.name, choice.reason === 'named' ? '--profile' : selectionOrigin(io.env), io);
+  const { brokers } = localCluster ?? choice.instance;
+  return {
+    bootstrapServers: addressesOf(responsiveBrokers(brokers)),
+    clusterId: brokers[0]?.clusterId,
+    instanceName: brokers[0]?.name,
+    ...(choice.reason === 'only'
+      ? { origin: 'the only local broker', source: 'local' }
+      : { origin: 'one of several local brokers', source: `one of ${candidates.length} local instances` }),
   };
-  if (others.length === 0) return { ...found, origin: 'the only local broker', source: 'local' };
-  const source = `one of ${others.length + 1} local instances`;
-  return { ...found, origin: 'one of several local brokers', source };
 }
 
 /** The address in a layer of settings. Throws TargetError when a setting of a layer without one may be meant as an address. */
@@ -117,7 +117,7 @@ function addressOfLayer(
  * elsewhere.
  */
 async function addressOfProfileOption(name: string, others: readonly (TargetAddress | undefined)[], io: TargetContext) {
-  const fromProfile = await profileAddress(name, '--profile', io);
+  const fromProfile = await instanceAddress({ profile: name }, io);
   const explicit = others.filter((other) => other !== undefined);
   const conflicting = explicit.find(
     ({ bootstrapServers }) => !isAddressSubset(bootstrapServers, fromProfile.bootstrapServers),
@@ -166,11 +166,7 @@ async function chooseAddress(
   // Test brokers and `ottla exec` set this variable, so it comes before the profiles.
   if (servers)
     return { bootstrapServers: servers, origin: 'OTTLA_BOOTSTRAP_SERVERS', source: 'from OTTLA_BOOTSTRAP_SERVERS' };
-  if (env['OTTLA_PROFILE']) return profileAddress(env['OTTLA_PROFILE'], 'OTTLA_PROFILE', io);
-  const savedName = savedProfile(env);
-  return savedName === undefined
-    ? localAddress(env, request.localCluster)
-    : profileAddress(savedName, 'ottla profile use', io);
+  return instanceAddress(request, io);
 }
 
 /**

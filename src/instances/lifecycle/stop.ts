@@ -9,6 +9,7 @@ import { NodeProcess } from '../../local/cluster/processes/node-process.ts';
 import type { VerifiedNode } from '../../local/cluster/processes/termination.ts';
 import { killNode, stopNode } from '../../local/cluster/processes/termination.ts';
 import type { LifecycleContext } from '../context.ts';
+import { markAsStopped } from '../down-clusters.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { clustersOf, isAlive, selectNodes } from '../instance.ts';
 import { containsClusterData } from '../instance-records.ts';
@@ -74,6 +75,7 @@ export async function stopInstance(
   for (const isController of [false, true]) {
     const nodes = selectNodes(ids, instance).filter(({ roles }) => roles.includes('controller') === isController);
     results.push(...(await settleAll(nodes.map((node) => terminateNode(node, 'stop', context)))));
+    nodes.forEach(markAsStopped);
   }
   if (ids === undefined && !instance.isMissing) for (const { layout } of clustersOf(instance)) layout.removeFaults();
   return results.every(Boolean);

@@ -42,7 +42,7 @@ export async function promptForOption(
   const texts = options.map(({ name, description }) => `${name}: ${description}`);
   const chosen =
     others.length === 0 ? first : (options[texts.indexOf(await promptChoice('Which one?', texts))] ?? first);
-  io.tool?.checkPromptedOption?.(chosen.name);
+  await io.tool?.checkPromptedOption?.(chosen.name);
   const value = chosen.takesValue ? await promptForValue(chosen, promptOptions) : undefined;
   if (promptOptions.deletes !== undefined) {
     await confirmDeletion(

@@ -15,7 +15,7 @@ import { resolveAndAnnounceTarget } from '../../targeting/announce.ts';
 import { runningAddresses } from '../../targeting/identity.ts';
 import { LOCAL_BROKER } from '../../targeting/local-broker.ts';
 import { settingsOf } from '../../targeting/target.ts';
-import { mergedOptions, TargetError } from '../../targeting/target-options.ts';
+import { isRetentionConfig, mergedOptions, TargetError } from '../../targeting/target-options.ts';
 import { translateOptions, zooKeeperOption } from '../legacy-options/translate.ts';
 import { mergeTargetOptions } from '../parsers/extension-options.ts';
 import { ParsedOptions } from '../parsers/options.ts';
@@ -75,6 +75,20 @@ function warnAboutOverriddenSettings(target: Target, effective: ReadonlyMap<stri
 
 const READ_ONLY_ACTIONS = ['list', 'describe'];
 
+/** True when the line has one of these options or subcommands; `true` stands for every line. */
+function hasAny(options: readonly OptionToken[], names: true | readonly string[] = []): boolean {
+  return names === true || options.some(({ name }) => names.includes(name));
+}
+
+function isDestructive({ deletesData }: ConnectionSpec, options: readonly OptionToken[], io: CommandContext): boolean {
+  if (hasAny(options, ['dry-run'])) return false;
+  const configs = options.flatMap(({ name, value = '' }) => (/^(?:add-|delete-)?config$/.test(name) ? value : []));
+  const setsRetention = hasAny(options, ['add-config-file']) || configs.some(isRetentionConfig);
+  // On a terminal, a reset offers to execute.
+  const mayReset = hasAny(options, ['reset-offsets']) && io.terminal.stdin && io.terminal.stdout;
+  return hasAny(options, deletesData) || mayReset || (setsRetention && hasAny(options, ['alter']));
+}
+
 /**
  * Adds the local cluster that `--zookeeper` refers to, unless brokers are specified. An added address is a
  * controller's. Throws TargetError.
@@ -114,9 +128,100 @@ async function withZooKeeper(
 }
 
 /**
- * Puts the target's settings into `run`, and returns the options to add to the line. A script that uses only Kafka's syntax and none
- * of ottla's variables gets no default address, as in Kafka.
+ * Where a tool gets its address:
+ * - `option`: from its own address option
+ * - `zookeeper`: from the local instance that `--zookeeper` names
+ * - `zookeeper default`: localhost:9092, because `--zookeeper` names none
+ * - `ottla`: like ottla's commands, from their options, variables and the current instance
+ * - `tool default`: localhost:9092, as Kafka's tool does
+ * - `none`: nowhere, so the tool fails as Kafka's does
  */
+type AddressSource = 'option' | 'zookeeper' | 'zookeeper default' | 'ottla' | 'tool default' | 'none';
+
+interface TargetPlan {
+  readonly source: AddressSource;
+  readonly request: TargetOptions;
+  /** True when `--zookeeper` stands for a controller's address. */
+  readonly isController: boolean;
+  /** True when the line has an option of ottla's, or runs under one of ottla's command names. */
+  readonly usesOttlaSyntax: boolean;
+}
+
+/** A script that uses only Kafka's syntax and none of ottla's variables gets no default address, as in Kafka. */
+async function planTarget(
+  connects: ConnectionSpec,
+  line: ToolCommandLine,
+  options: readonly OptionToken[],
+  run: ToolRun,
+  io: CommandContext,
+): Promise<TargetPlan> {
+  const [extensionTarget, toolTarget] = [io.target.options, targetFromToolOptions(connects, options)];
+  for (const [field, label] of [
+    ['bootstrapServer', 'addresses'],
+    ['commandConfig', 'properties files'],
+  ] as const)
+    if (toolTarget[field] !== undefined && (extensionTarget?.[field] ?? toolTarget[field]) !== toolTarget[field])
+      throw new TargetError(`the line has two ${label}`, 'Leave one out.');
+  const zooKeeper = zooKeeperOption(line);
+  const explicit = mergedOptions(extensionTarget, toolTarget);
+  const request = await withZooKeeper(explicit, line.isInvalid ? undefined : zooKeeper?.value, options, run, io);
+  const isController = request.bootstrapServer !== explicit.bootstrapServer;
+  const usesOttlaSyntax = run.hasOttlaSyntax || extensionTarget !== undefined;
+  const plan = (source: AddressSource): TargetPlan => ({ source, request, isController, usesOttlaSyntax });
+  if (toolTarget.bootstrapServer !== undefined) return plan('option');
+  if (isController || request.profile !== explicit.profile) return plan('zookeeper');
+  if (zooKeeper !== undefined && extensionTarget === undefined) return plan('zookeeper default');
+  if (usesOttlaSyntax || io.terminal.stderr || io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE'])
+    return plan('ottla');
+  return plan(connects.hasDefaultAddress === true ? 'tool default' : 'none');
+}
+
+/** Resolves and announces the target. Throws TextError for a file of settings that cannot be read. */
+function openPlannedTarget(
+  connects: ConnectionSpec,
+  options: readonly OptionToken[],
+  { source, request, isController, usesOttlaSyntax }: TargetPlan,
+  io: CommandContext,
+): Promise<Target> {
+  const readsSettings = source !== 'ottla' && io.target.options === undefined;
+  const configured = readsSettings && connects.addressInSettings?.(targetFromToolOptions(connects, options), io);
+  const isDefaultAddress = !configured && (source === 'zookeeper default' || source === 'tool default');
+  const isUnused = !configured && source === 'none';
+  const bootstrapServer = configured || (isDefaultAddress || isUnused ? LOCAL_BROKER : request.bootstrapServer);
+  const writes = hasAny(options, connects.writes);
+  // At a terminal, the action may still be chosen in a prompt.
+  const mayWrite = connects.writes !== undefined && io.terminal.stdin && !hasAny(options, READ_ONLY_ACTIONS);
+  const usage = {
+    clientKinds: connects.clientKinds ?? ['admin'],
+    readsSchemas: connects.readsSchemas === true,
+    changesData: usesOttlaSyntax && writes,
+    mayChangeData: (writes || mayWrite) && !isUnused,
+    isDestructive: isDestructive(connects, options, io),
+    isDefaultAddress,
+    usesControllers: isController || hasAny(options, ['bootstrap-controller']),
+    isKafkaTool: !usesOttlaSyntax,
+  };
+  if (usage.usesControllers) io.target.addressOption = '--bootstrap-controller';
+  return resolveAndAnnounceTarget({ ...request, bootstrapServer }, usage, io);
+}
+
+/** The user may choose a deletion at a prompt, when the tool already has its target. */
+function confirmPromptedDeletion(
+  target: Target,
+  options: readonly OptionToken[],
+  run: ToolRun,
+  io: CommandContext,
+): void {
+  const { connects = {}, checkPromptedOption } = run;
+  if (target.clusterId === undefined || isDestructive(connects, options, io)) return;
+  run.checkPromptedOption = async (name) => {
+    await checkPromptedOption?.(name);
+    if (isDestructive(connects, [...options, { name }], io))
+      await (await import('../../targeting/confirm-target.ts')).confirmResolvedTarget(target, io);
+  };
+}
+
+/** Puts the target's settings into `run`, and returns the options to add to the line. */
 export async function resolveTarget(
   tool: Tool,
   line: ToolCommandLine,
@@ -126,101 +231,39 @@ export async function resolveTarget(
   const renamed = translateOptions(tool, line, run.legacyUsages);
   const zooKeeper = zooKeeperOption(line);
   const options = [...line.options, ...renamed];
-  const has = (...names: readonly string[]): boolean => options.some(({ name }) => names.includes(name));
-  const extensionTarget = mergeTargetOptions(line, io.target.options);
-  io.target.options = extensionTarget;
+  io.target.options = mergeTargetOptions(line, io.target.options);
   const { connects } = tool;
   const isEmpty =
     line.args.length + renamed.length === 0 &&
-    (extensionTarget ?? zooKeeper) === undefined &&
+    (io.target.options ?? zooKeeper) === undefined &&
     tool.promptsWithoutArguments?.(io) !== true;
-  if (connects === undefined || isEmpty || line.isHelpOrVersion || has(...(connects.offline ?? []))) {
+  if (connects === undefined || isEmpty || line.isHelpOrVersion || hasAny(options, connects.offline)) {
     checkStrayArgs(line, options, false, io);
     return renamed;
   }
-  const { address = 'bootstrap-server', clientKinds = ['admin'], deprecatedConfigOption = 'command-config' } = connects;
-  const toolTarget = targetFromToolOptions(connects, options);
-  for (const [field, label] of [
-    ['bootstrapServer', 'addresses'],
-    ['commandConfig', 'properties files'],
-  ] as const)
-    if (toolTarget[field] !== undefined && (extensionTarget?.[field] ?? toolTarget[field]) !== toolTarget[field])
-      throw new TargetError(`the line has two ${label}`, 'Leave one out.');
-  const hasAction = (names: true | readonly string[] = []): boolean => names === true || has(...names);
-  const isDestructive = hasAction(connects.deletesData);
-  const explicitTarget = mergedOptions(extensionTarget, toolTarget);
-  const targetOptions = await withZooKeeper(
-    explicitTarget,
-    line.isInvalid ? undefined : zooKeeper?.value,
-    options,
-    run,
-    io,
-  );
-  const isController = targetOptions.bootstrapServer !== explicitTarget.bootstrapServer;
-  const isFromZooKeeper = isController || targetOptions.profile !== extensionTarget?.profile;
-  const usesOttlaSyntax = run.hasOttlaSyntax || extensionTarget !== undefined;
-  const hasEnvTarget = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
-  // `--zookeeper` means the brokers of the controller that it names, or else localhost:9092.
-  const hasZookeeper =
-    (extensionTarget === undefined || isFromZooKeeper) &&
-    zooKeeper !== undefined &&
-    toolTarget.bootstrapServer === undefined;
-  const injectsAddress =
-    toolTarget.bootstrapServer === undefined &&
-    !hasZookeeper &&
-    (usesOttlaSyntax || io.terminal.stderr || hasEnvTarget);
-  const hasExplicitTarget = (targetOptions.bootstrapServer ?? targetOptions.profile) !== undefined;
-  checkStrayArgs(
-    line,
-    options,
-    !hasExplicitTarget && (injectsAddress || hasZookeeper || connects.hasDefaultAddress === true),
-    io,
-  );
+  const plan = await planTarget(connects, line, options, run, io);
+  const { source, request } = plan;
+  checkStrayArgs(line, options, source !== 'none' && (request.bootstrapServer ?? request.profile) === undefined, io);
   const withAddress = (value: string): OptionToken[] => {
-    const name = isController ? 'bootstrap-controller' : address;
-    if (hasZookeeper) run.legacyUsages.set(`--${zooKeeper.name}`, `using --${name} ${value}`);
-    return injectsAddress || hasZookeeper ? [{ name, value }, ...renamed] : renamed;
+    const name = plan.isController ? 'bootstrap-controller' : (connects.address ?? 'bootstrap-server');
+    const replacesZooKeeper = source === 'zookeeper' || source === 'zookeeper default';
+    if (replacesZooKeeper) run.legacyUsages.set(`--${zooKeeper?.name}`, `using --${name} ${value}`);
+    return replacesZooKeeper || source === 'ottla' ? [{ name, value }, ...renamed] : renamed;
   };
   if (line.isInvalid) return withAddress(LOCAL_BROKER);
-  if (hasZookeeper && !isFromZooKeeper) await (await import('./zookeeper-option.ts')).checkLocalBroker();
+  if (source === 'zookeeper default') await (await import('./zookeeper-option.ts')).checkLocalBroker();
   try {
-    const configuredAddress =
-      injectsAddress || extensionTarget !== undefined ? undefined : connects.addressInSettings?.(toolTarget, io);
-    const bootstrapServer =
-      configuredAddress || (injectsAddress || hasExplicitTarget ? targetOptions.bootstrapServer : LOCAL_BROKER);
-    const usage = {
-      clientKinds,
-      readsSchemas: connects.readsSchemas === true,
-      changesData: usesOttlaSyntax && hasAction(connects.writes),
-      // At a terminal, the action may still be chosen in a prompt.
-      mayChangeData:
-        hasAction(connects.writes) ||
-        (connects.writes !== undefined && io.terminal.stdin && !has(...READ_ONLY_ACTIONS)),
-      isDestructive,
-      isDefaultAddress:
-        !configuredAddress &&
-        !injectsAddress &&
-        !hasExplicitTarget &&
-        (hasZookeeper || connects.hasDefaultAddress === true),
-      usesControllers: isController || has('bootstrap-controller'),
-      isKafkaTool: !usesOttlaSyntax,
-    };
-    const isUnused = !configuredAddress && !injectsAddress && !hasExplicitTarget && !usage.isDefaultAddress;
-    const target = await resolveAndAnnounceTarget(
-      { ...targetOptions, bootstrapServer },
-      { ...usage, mayChangeData: usage.mayChangeData && !isUnused },
-      io,
-    );
-    if (usage.usesControllers) io.target.addressOption = '--bootstrap-controller';
+    const target = await openPlannedTarget(connects, options, plan, io);
+    confirmPromptedDeletion(target, options, run, io);
     run.settings = () => {
       // jopt-simple rejects a repeated option only when its value is read.
-      for (const name of ['command-config', deprecatedConfigOption])
+      for (const name of ['command-config', connects.deprecatedConfigOption ?? 'command-config'])
         if (tool.options !== undefined) new ParsedOptions(tool.options, line).valueOf(name);
       return settingsOf(target, io.cwd);
     };
-    if (usesOttlaSyntax || io.terminal.stderr)
+    if (plan.usesOttlaSyntax || io.terminal.stderr)
       run.checkSettings = (effective) => warnAboutOverriddenSettings(target, effective, io);
-    return withAddress(isFromZooKeeper ? runningAddresses(target, io.env) : target.bootstrapServers);
+    return withAddress(source === 'zookeeper' ? runningAddresses(target, io.env) : target.bootstrapServers);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     // Each tool reports an unreadable file in its own way, and then connects to nothing.

@@ -19,6 +19,7 @@ import { isUuid, ZERO_UUID } from '../../../common/base/uuid.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { printMessage } from '../../framework/render.ts';
+import { topicElsewhereHint } from '../../instances/running-elsewhere.ts';
 import { illegalArgument, JavaException } from '../../java/errors.ts';
 import { uuidFromJavaText } from '../../java/uuid.ts';
 import { withProgress } from '../../terminal/progress.ts';
@@ -62,12 +63,15 @@ async function missingTopic({ admin, io }: ActionContext, pattern: string): Prom
     pattern,
     topics.map(({ name }) => name),
   );
-  const hint = similar === undefined ? '' : ` Did you mean ${similar}?`;
+  const hint = topicElsewhereHint(pattern, io) ?? (similar && `Did you mean ${similar}?`);
   const aclSuffix = io.terminal.stderr
     ? await (await import('../../connection/security/hidden-topics.ts')).hiddenByAclsSuffix(admin)
     : '';
   return new JavaException('java.lang.IllegalArgumentException', `Topic '${pattern}' does not exist as expected`, {
-    cause: new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${pattern}${aclSuffix}.${hint}`),
+    cause: new CommandError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `there is no topic ${pattern}${aclSuffix}.${hint ? ` ${hint}` : ''}`,
+    ),
   });
 }
 

@@ -141,7 +141,7 @@ export function selectAcls(existing: readonly Acl[], rawOptions: AclOptions, io:
     .filter(resourceFilter(options))
     .filter(accessFilter(options))
     .filter(operationFilter(options));
-  for (const warning of [...unmatchedWarnings(options, matches), io.isDestructive && prefixWarning(options, matches)])
+  for (const warning of [...unmatchedWarnings(options, matches), io.writes && prefixWarning(options, matches)])
     if (warning) warn(io, safeLine(warning));
   return matches;
 }

@@ -93,6 +93,7 @@ async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandCo
     candidates,
     preferred,
     isReadOnly,
+    followsSelection: isReadOnly && isClusterSelected,
     isDestructive: effect === 'delete',
     accepts: isManagedCluster,
     commandFor,

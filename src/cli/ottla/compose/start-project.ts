@@ -34,6 +34,7 @@ import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { CommandError } from '../../framework/error.ts';
 import { messageText, printResult } from '../../framework/render.ts';
+import { printMovedTarget } from '../../instances/start-notices.ts';
 import { interruptible } from '../cluster/interruption.ts';
 import { printNotes, readyJson } from '../cluster/print.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
@@ -88,6 +89,7 @@ export async function up(context: ComposeContext, services: readonly string[], o
       for (const { cluster } of clusters) await cluster.stop();
       throw new CommandError('CANCELLED', 'interrupted; the brokers are stopped again', { exitCode: 130 });
     }
+    if (io.output === 'text') await printMovedTarget(io);
     if (!options.detach && !options.wait && options.start !== false && clusters.length > 0)
       await superviseInForeground(context, clusters);
   });

@@ -16,6 +16,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
+import { isRetentionConfig } from '../../targeting/target-options.ts';
 import { adminContextOf, applyChange, changeResult } from '../admin/changes.ts';
 import { createItemReport } from '../admin/resources.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
@@ -187,6 +188,7 @@ export const set = defineCommand({
     'ottla configs set share.auto.offset.reset=earliest --group workers': 'Let a share group read from the start',
   },
   writes: true,
+  isDestructive: (args) => args.some(isRetentionConfig),
   json: 'document',
   run: (args, options: ConfigsCommandOptions, io) => withSession(args, options, io, setConfigs),
 });

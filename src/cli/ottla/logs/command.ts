@@ -15,7 +15,7 @@ export const command = defineCommand<LogOptions, LogLine>({
     option('--tail <n>', 'Same as --lines; "all" prints the whole log', tailCount),
   ],
   examples: {
-    'ottla logs': 'Print the last lines of the running instance',
+    'ottla logs': 'Print the last lines of the current instance',
     'ottla logs shop -f': 'Follow the log of the instance named shop',
   },
   json: 'lines',

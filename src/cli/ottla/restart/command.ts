@@ -22,7 +22,7 @@ export const command = defineCommand<RestartOptions, StartedEvent>({
     option('-d, --detach'),
   ],
   examples: {
-    'ottla restart': 'Restart the running instance, or select one of several',
+    'ottla restart': 'Restart the selected instance, or else the one that runs',
     'ottla restart shop': 'Restart the instance named shop',
   },
   json: 'lines',

@@ -7,16 +7,18 @@ import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import {
+  canAsk,
   chooseInstances,
   forEachInstance,
   noInstanceError,
   preferInstancesWithData,
 } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
+import { printMovedTarget } from '../../instances/start-notices.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { currentInstanceName, startedResult } from '../../instances/started-result.ts';
 import { type UnsetFlag, warnOfUnknownVariables, withUnsetVariables } from '../../instances/unset-option.ts';
-import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
+import { confirmDeletion } from '../../terminal/terminal.ts';
 
 export type RestartOptions = UnsetFlag & { readonly yes?: true };
 
@@ -29,12 +31,13 @@ async function restartOne(
   if (isEphemeral(instance) && nodes.every(({ lastStart }) => lastStart)) {
     const warning = `${instanceLabel(instance)} is ephemeral, so a restart deletes its data`;
     if (options.yes) warn(io, warning);
-    else if (canPrompt(io) && io.output === 'text') await confirmDeletion(io, `The ${warning}. Restart it?`);
+    else if (canAsk(io)) await confirmDeletion(io, `The ${warning}. Restart it?`);
     else throw usageError(warning, 'Confirm with --yes.');
   }
   const context = createLifecycleContext(io);
   warnOfUnknownVariables(instance, options, context);
   const info = await restartInstance(instance, withUnsetVariables(context, options));
+  await printMovedTarget(io);
   return startedResult(currentInstanceName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io, info);
 }
 
@@ -46,7 +49,10 @@ export async function restart(
   const all = syncInstances(io.env);
   const running = all.filter(({ isRunning }) => isRunning);
   const candidates = running.length > 0 ? running : preferInstancesWithData(all);
-  const chosen = await chooseInstances({ names, all, candidates, question: 'Select an instance to restart' }, io);
+  const chosen = await chooseInstances(
+    { names, all, candidates, question: 'Select an instance to restart', followsSelection: true },
+    io,
+  );
   if (chosen.length === 0) throw noInstanceError();
   return forEachInstance(chosen, io, (instance) => restartOne(instance, options, io));
 }

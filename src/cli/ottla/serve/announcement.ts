@@ -9,6 +9,7 @@ import type { StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { messageText } from '../../framework/render.ts';
 import { readyView } from '../../instances/ready-view.ts';
+import { printMovedTarget } from '../../instances/start-notices.ts';
 import { sharesAddress } from '../../targeting/local-default.ts';
 import { findTarget } from '../../targeting/target.ts';
 
@@ -138,7 +139,7 @@ function pipedReadyText({ ready, clientAccess, details = '' }: StartupInfo, subj
  */
 export async function announce(
   startupInfo: StartupInfo,
-  { detach, isZooKeeper }: ServeOptions,
+  { detach, isZooKeeper, clusterDir, launched }: ServeOptions,
   io: CommandContext,
   lastLine: Message = `Ctrl-C stops the ${isZooKeeper === true ? 'controller' : 'broker'}.`,
 ): Promise<void> {
@@ -158,6 +159,8 @@ export async function announce(
     return;
   }
   printReady(startupInfo, `broker ${ready.nodeId}`, io);
+  // The launcher of a cluster speaks for its nodes.
+  if (clusterDir === undefined && launched !== true) await io.stdout.drained().then(() => printMovedTarget(io));
   if (wrongAddress !== undefined) {
     await io.stdout.drained();
     io.stderr.write(hintText`ottla: ${wrongAddress}\n\n${lastLine}\n`);

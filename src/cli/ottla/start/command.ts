@@ -12,7 +12,9 @@ export const command = defineCommand<ServeOptions & UnsetFlag & { readonly creat
   summary: 'Start a local broker, cluster or compose project in the background',
   description:
     'An instance starts with the options that it had. Further ones add to them: see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
-  arguments: { '[instance...]': 'Names from ottla ps (default: the default broker, which is created if needed)' },
+  arguments: {
+    '[instance...]': 'Names from ottla ps (default: on a terminal the selected one, else the default broker)',
+  },
   options: () => [
     option('-d, --detach'),
     option('--name <instance>', undefined, notEmpty),

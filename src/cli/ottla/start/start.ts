@@ -26,7 +26,7 @@ import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
-import { getInstanceByName } from '../../instances/choose-instance.ts';
+import { canAsk, getInstanceByName, selectedInstance } from '../../instances/choose-instance.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
@@ -168,14 +168,18 @@ export async function start(
   if (clusterFlag !== undefined && names.length > 1)
     throw usageError(`${clusterFlag} is for one cluster`, 'Give one name, or none.');
   if (create && names.length > 1) throw usageError('--create is for one instance', 'Give one name.');
+  // These options may choose another directory than that of the default broker.
+  const hasDirectoryOption = (flags.dataDir ?? flags.ephemeral ?? flags.configFile) !== undefined;
+  // A script keeps the default broker, whatever its user has selected.
+  const selected = names.length === 0 && !hasDirectoryOption && canAsk(io) ? selectedInstance(all, io.env) : undefined;
+  if (selected !== undefined && (clusterFlag === undefined || isManagedCluster(selected))) names.push(selected.name);
   if (clusterFlag !== undefined) return startManagedCluster(names[0], flags, all, io);
   const directory = names.length === 0 && flags.dataDir ? realDirectory(resolve(io.cwd, flags.dataDir)) : undefined;
   const inDirectory = withNamedNodes(all).findLast(
     (instance) => instance.directory === directory && !instance.isMissing,
   );
   if (inDirectory !== undefined) names.push(inDirectory.name);
-  // These options may choose another directory than that of the default broker.
-  const hasCustomDirectory = names.length === 0 && (flags.dataDir ?? flags.ephemeral ?? flags.configFile) !== undefined;
+  const hasCustomDirectory = names.length === 0 && hasDirectoryOption;
   if (names.length === 0) names.push(DEFAULT_BROKER);
   const isNew = names.join() === DEFAULT_BROKER && all.every(({ name }) => name !== DEFAULT_BROKER);
   if (flags.port === 0 && io.terminal.stderr)

@@ -6,7 +6,6 @@ import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstanceToInspect } from '../../instances/choose-instance.ts';
-import { targetInstances } from '../../targeting/target-instances.ts';
 import { plainTable } from '../../terminal/table-width.ts';
 
 /** The exit code of `systemctl status` and of init scripts for a service that does not run. */
@@ -42,9 +41,7 @@ function pipedNodes({ kind, nodes }: InstanceStatus): string {
 }
 
 export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
-  const all = localInstances(io.env);
-  const [target] = names.length === 0 && all.length > 1 ? await targetInstances(all, io) : [];
-  const instance = await chooseInstanceToInspect(names, all, io, target);
+  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
   const json = statusOf(instance);
   return {
     json,

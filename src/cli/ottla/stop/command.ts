@@ -9,7 +9,7 @@ export const command = defineCommand<{ readonly all?: true }, StoppedEvent>({
   arguments: { '[instance...]': 'Names from ottla ps' },
   options: () => [option('--all', 'Stop all running instances'), option('-a').implies({ all: true })],
   examples: {
-    'ottla stop': 'Stop the running instance, or select one of several',
+    'ottla stop': 'Stop the selected instance, or else the one that runs',
     'ottla stop shop': 'Stop the instance named shop',
     'ottla stop --all': 'Stop everything that ottla ps lists',
   },

@@ -1,3 +1,4 @@
+import { markAsStopped } from '../../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
@@ -36,7 +37,13 @@ export async function stop(
   const candidates = all.filter(({ isRunning }) => isRunning);
   const chosen = isAll
     ? candidates
-    : await chooseInstances({ names, all, candidates, question: 'Select an instance to stop' }, io);
+    : await chooseInstances(
+        { names, all, candidates, question: 'Select an instance to stop', followsSelection: true },
+        io,
+      );
+  // The user wants nothing to run, so an instance that has died leaves no doubt about the target.
+  if (isAll || chosen.length === 0)
+    for (const { isRunning, nodes } of all) if (!isRunning) nodes.forEach(markAsStopped);
   if (chosen.length > 0) return forEachInstance(chosen, io, stopOne);
   return { json: { event: 'stopped', name: null, kind: null, wasRunning: false }, text: 'No instance is running.' };
 }

@@ -11,6 +11,7 @@ import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
 import { collectList } from '../../framework/options/values.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
+import { isRetentionConfig } from '../../targeting/target-options.ts';
 import { canPrompt, integerValidator, promptChoice, promptName, promptText } from '../../terminal/terminal.ts';
 import {
   addHints,
@@ -66,6 +67,8 @@ export const alter = defineCommand({
     'ottla topics alter orders -p 6': 'Grow to six partitions',
   },
   writes: true,
+  isDestructive: (args, { config = {}, deleteConfig = [] }: Options) =>
+    [...args, ...Object.entries(config).flat(), ...deleteConfig].some(isRetentionConfig),
   json: 'document',
   run: (args, options: Options, io) => withTopics(args, options, io, alterTopics),
 });

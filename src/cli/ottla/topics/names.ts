@@ -9,6 +9,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { aclsMayHideTopics, hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
+import { topicElsewhereHint } from '../../instances/running-elsewhere.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, confirmDeletion, promptName } from '../../terminal/terminal.ts';
 import { type AdminSession, subcommandHint } from '../admin/session.ts';
@@ -40,6 +41,7 @@ export async function requireTopics(session: AdminSession, names: readonly strin
   if (missing.length === 0) return names.flatMap((name) => topics.get(name) ?? []);
   const similar = [...new Set(missing.flatMap((name) => similarName(name, initialMetadata.topics.keys()) ?? []))];
   const hint =
+    topicElsewhereHint(missing[0] ?? '', io) ??
     (similar.length > 0 ? `Did you mean ${similar.join(', ')}?` : undefined) ??
     (missing[0] === names[0] ? subcommandHint(session) : undefined) ??
     ((await aclsMayHideTopics(admin)) ? 'ACLs may hide it from you.' : undefined) ??

@@ -3,7 +3,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { attempt } from '../../../common/base/errors.ts';
 import { logDate } from '../../../common/base/java/log-date.ts';
 import { parseObject } from '../../../common/base/json-object.ts';
-import { lockHolder } from '../../../common/base/system/files/file-lock.ts';
+import { lockHolder, removeStaleLock } from '../../../common/base/system/files/file-lock.ts';
 import type { FileSystem } from '../../../common/base/system/files/file-system.ts';
 import { openLog, readFrom } from '../../../common/base/system/files/log-file.ts';
 import { holdsLock } from '../../../common/base/system/processes/lock-holder.ts';
@@ -141,6 +141,8 @@ export class NodeProcess {
     const found = this.#find();
     if (found === undefined) {
       this.#removeFile();
+      // A node that has died counts as stopped from now on.
+      removeStaleLock(this.#layout.lockPath(this.id));
       return;
     }
     this.#appendLogMarker('stopped');

@@ -26,6 +26,7 @@ export async function createBystander({ model, machine }: Run): Promise<void> {
     pids: [],
     release: undefined,
     startOrder: 0,
+    brokerStarts: [],
   };
   writeFiles(bystander);
   const [serve = []] = BYSTANDER.complete(bystander)['serve OPTIONS'] ?? [];

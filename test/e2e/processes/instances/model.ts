@@ -48,6 +48,10 @@ export interface ModelInstance extends Plan {
   release: string | undefined;
   /** Higher for an instance that was started later. A restart does not count. */
   startOrder: number;
+  /** The same for each broker's last start, where a restart counts. 0.7.0 orders instances by their oldest broker. */
+  brokerStarts: number[];
+  /** True from a plain stop of all its nodes until its next start. */
+  isCleanlyStopped?: boolean;
 }
 
 export const isLive = ({ state }: ModelInstance): boolean => state === 'running' || state === 'degraded';
@@ -80,12 +84,33 @@ export class Model {
     return this.selected ?? this.live.sort((a, b) => b.startOrder - a.startOrder)[0];
   }
 
+  /** The target that 0.7.0 would choose without a selection. */
+  get targetIn070(): ModelInstance | undefined {
+    const oldestStart = ({ brokerStarts, state }: ModelInstance): number =>
+      Math.min(...brokerStarts.slice(state === 'degraded' ? 1 : 0));
+    return this.live.sort((a, b) => oldestStart(b) - oldestStart(a))[0];
+  }
+
+  /** True when an instance that was started after this one may have died. */
+  mayHaveDeadRival({ startOrder }: ModelInstance): boolean {
+    return this.all.some(
+      (other) => other.state === 'stopped' && !other.isCleanlyStopped && Math.max(...other.brokerStarts) > startOrder,
+    );
+  }
+
+  startBroker(instance: ModelInstance, id: number): void {
+    instance.brokerStarts[id - 1] = ++this.#startCount;
+  }
+
   /** Applies a successful start of all stopped nodes. */
   start(instance: ModelInstance): void {
     if (instance.state === 'running') return;
     if (instance.state === 'deleted') Object.assign(instance, emptyData());
     if (instance.state !== 'degraded') Object.assign(instance, { release: undefined, startOrder: ++this.#startCount });
+    const count = instance.state === 'degraded' ? 1 : instance.setup.brokerCount;
+    for (let id = 1; id <= count; id++) this.startBroker(instance, id);
     instance.state = 'running';
+    instance.isCleanlyStopped = false;
     instance.pids = undefined;
   }
 

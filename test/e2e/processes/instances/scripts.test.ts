@@ -252,7 +252,15 @@ describe('with another instance selected', () => {
     'stop, cluster stop',
     'purge, cluster purge --yes',
   ]);
-  script('stop means the running one', 'alpha', [...selectBeta, 'create', 'stop without a name']);
+  script('stop means the selected one', 'alpha', [
+    ...selectBeta,
+    'create',
+    'stop without a name',
+    'beta: start',
+    'stop without a name',
+    'beta: select',
+    'stop without a name',
+  ]);
   script('the default cluster is not created', '| lab', ['create', 'select', 'cluster: create, port B']);
   script('start --brokers creates the default cluster, and names the selected one', '| lab', [
     'create',
@@ -263,6 +271,24 @@ describe('with another instance selected', () => {
     'create',
     'select',
     'cluster: create, port B',
+  ]);
+});
+
+describe('a deletion without a name', () => {
+  script('spares the others when the current instance has died, until that is dismissed', 'lab | alpha shop classic', [
+    'beta: create, port B',
+    'beta: change a topic',
+    'create',
+    'kill, dismiss it',
+    'beta: change a topic',
+  ]);
+  script('spares both when an older instance was restarted', 'alpha | lab shop', [
+    'create',
+    'change a topic',
+    'beta: create, port B',
+    'beta: change a topic',
+    'restart',
+    'beta: change a topic',
   ]);
 });
 

@@ -6,6 +6,7 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fstatSync,
   ftruncateSync,
   openSync,
@@ -16,7 +17,7 @@ import {
 } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { messageOf } from '../../errors.ts';
+import { attempt, messageOf } from '../../errors.ts';
 import { packageVersion } from '../../package-version.ts';
 import { packageRequire } from '../dependencies.ts';
 import { bootId, pidNamespace } from '../processes/proc-files.ts';
@@ -198,6 +199,16 @@ function parseLockInfo(text: string): LockInfo | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** True while the lock file of an ottla process exists, which may have died. Apache Kafka's is empty. */
+export function hasOttlaLock(path: string): boolean {
+  return existsSync(path) && attempt(() => parseLockInfo(readFileSync(path, 'utf8'))) !== undefined;
+}
+
+/** Removes the lock file that an ottla process has left behind, unless another one holds it by now. Never throws. */
+export function removeStaleLock(path: string): void {
+  if (hasOttlaLock(path)) attempt(() => lockFile(path).release());
 }
 
 /** The process that a lock file names, if it belongs to this machine and container; it may have ended. */

@@ -197,8 +197,11 @@ describe(`with the seed ${SEED}`, () => {
       const isCutShort = first.reached.length === 0 && argv.includes('--timeout');
       const { reached, stdout, stderr } = isCutShort ? await run(patient, call) : first;
       const right = expected(name, uses);
+      // An address on the line and a selected local instance go without saying.
+      const decisive = uses.find(({ side }) => side === right[0]);
       const isTold =
         ['--bootstrap-server', '--profile'].includes(uses[0]?.way ?? '') ||
+        decisive?.naming.env?.['OTTLA_PROFILE']?.startsWith('local-') === true ||
         right.every((side) => (stdout + stderr).includes(addressOf(side)));
       if (reached.join() !== right.join() || !isTold)
         wrong.push(

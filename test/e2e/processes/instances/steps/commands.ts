@@ -57,7 +57,7 @@ export async function runAction(
   const { selected } = run.model;
   const bypassed = setup === DEFAULT_CLUSTER && commands !== byName && selected !== instance ? selected : undefined;
   if (bypassed !== undefined && result.code === 0 && action !== 'start')
-    expect(result.stderr).toContain('Using cluster "cluster"');
+    expect(result.stderr).toContain('Using "cluster"');
   return { ...result, bypassed };
 }
 

@@ -63,7 +63,7 @@ export const create: Step<Setup> = async (run, setup) => {
     await expectPortError(run, result, holder);
   } else {
     expectSuccess(result);
-    if (bypassed !== undefined) expect(result.stderr).toContain(`Commands use the selected cluster "${bypassed.name}"`);
+    if (bypassed !== undefined) expect(result.stderr).toContain(`Commands use "${bypassed.name}"`);
     const rows = await machine.ps();
     const row = rows.find(({ name }) => !model.all.some((it) => it.name === name)) ?? expect.unreachable('no new row');
     const name = setup.family === 'scripts' ? row.name : setup.label;
@@ -76,6 +76,7 @@ export const create: Step<Setup> = async (run, setup) => {
       pids: [],
       release,
       startOrder: 0,
+      brokerStarts: [],
     };
     model.instances.set(setup, instance);
     model.start(instance);
@@ -180,10 +181,11 @@ export const restartNode: Step = async (run, instance) => {
   const result = await machine.run([['ottla', setup.family, 'restart', ...target]], { cwd: project });
   expectSuccess(result);
   if (setup === DEFAULT_CLUSTER && (model.selected ?? instance) !== instance)
-    expect(result.stderr).toContain('Using cluster "cluster"');
+    expect(result.stderr).toContain('Using "cluster"');
   expect(await machine.nodes(['status', name])).toEqual(
     before.map((node) => (node.id === id ? expect.not.objectContaining({ pid: node.pid }) : node)),
   );
+  model.startBroker(instance, id);
   instance.pids = undefined;
   return true;
 };

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { removeTempDir } from '../../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../../support/system.ts';
-import { isLive, isMissing, type ModelInstance } from '../model.ts';
+import { isLive, isMissing, type ModelInstance, TOPICS } from '../model.ts';
 import type { Run, Step } from '../run.ts';
 import { BYSTANDER } from '../setups.ts';
 import { expectFailure, expectStopped, expectSuccess, runAction, untilEnded } from './commands.ts';
@@ -16,6 +16,7 @@ export const stop: Step = async (run, instance) => {
   const hasExited = instance.state === 'deleted' && result.stdout === 'No zookeeper server to stop\n';
   if (hasExited) expect(result.code).toBe(1);
   else expectSuccess(result);
+  instance.isCleanlyStopped = instance.state === 'running';
   await expectStopped(instance);
   return true;
 };
@@ -34,22 +35,29 @@ export const stopAll: Step = async (run, instance) => {
   if (!isLive(instance)) return false;
   expectSuccess(await run.machine.run([['ottla', 'stop', '--all']]));
   for (const each of run.model.live) await expectStopped(each);
+  for (const each of run.model.all) each.isCleanlyStopped = !isMissing(each);
   await startBystander(run);
   return true;
 };
 
-/** `ottla stop` never chooses among several running instances. It means the only one, and names it unless it is selected. */
+/** `ottla stop` means the selected instance, even a stopped one. Otherwise it means the only running one, and names it. */
 export const stopWithoutName: Step = async (run, instance) => {
   const { model, machine } = run;
   if (!isLive(instance)) return false;
-  expectFailure(await machine.run([['ottla', 'stop']]), 'missing instance name');
+  const first = await machine.run([['ottla', 'stop']]);
+  if (model.selected !== undefined) {
+    expectSuccess(first);
+    await expectStopped(model.selected);
+    return true;
+  }
+  expectFailure(first, 'missing instance name');
   if (model.live.length > 2) return true;
   await run.check();
   expectSuccess(await machine.run([['ottla', 'stop', BYSTANDER.label]]));
   await expectStopped(bystanderOf(run));
   const result = await machine.run([['ottla', 'stop']]);
   expectSuccess(result);
-  if (model.selected !== instance) expect(result.stderr).toContain(instance.name);
+  expect(result.stderr).toContain(instance.name);
   await expectStopped(instance);
   await startBystander(run);
   return true;
@@ -59,6 +67,23 @@ export const kill: Step = async (_, instance) => {
   if (!isLive(instance)) return false;
   for (const pid of instance.pids ?? []) process.kill(pid, 'SIGKILL');
   await expectStopped(instance);
+  return true;
+};
+
+/** When the current instance dies, a deletion goes to no other one, until the user dismisses it. */
+export const crash: Step = async (run, instance) => {
+  const { model, machine } = run;
+  const isCurrent = model.defaultTarget === instance;
+  if (!(await kill(run, instance))) return false;
+  for (const topic of isCurrent ? TOPICS : [])
+    expectFailure(
+      await machine.call(['topics', 'delete', topic]),
+      model.selected === instance ? 'is stopped' : /has died.*--profile/,
+    );
+  if (run.chooseValue({ 'leave it': false, 'dismiss it': true })) {
+    expectSuccess(await machine.run([['ottla', 'stop', instance.name]]));
+    instance.isCleanlyStopped = true;
+  }
   return true;
 };
 

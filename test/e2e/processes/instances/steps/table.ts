@@ -12,7 +12,7 @@ import {
   start,
   startWithOptions,
 } from './start.ts';
-import { kill, killFirstBroker, purge, stop, stopAll, stopWithoutName, suspend } from './stop.ts';
+import { crash, killFirstBroker, purge, stop, stopAll, stopWithoutName, suspend } from './stop.ts';
 import { changeTopic, changeUser, readLogs, select } from './use.ts';
 
 interface NamedStep {
@@ -45,7 +45,7 @@ export const STEPS: readonly NamedStep[] = [
   onInstance('stop', 4, stop),
   onInstance('stop all', 1, stopAll),
   onInstance('stop without a name', 2, stopWithoutName),
-  onInstance('kill', 1, kill),
+  onInstance('kill', 2, crash),
   onInstance('kill broker 1', 3, killFirstBroker),
   onInstance('suspend', 2, suspend),
   onInstance('purge', 1, purge),

@@ -26,13 +26,19 @@ export const changeTopic: Step = async (run, instance) => {
   if (state === 'degraded') return false;
   // Only a named or selected instance lends its credentials.
   const implicit = instance.security === 'plaintext' ? model.defaultTarget : model.selected;
-  const isNamed = implicit !== instance || run.chooseValue({ 'without a name': false, '--profile': true });
+  const mayBeUnnamed = implicit === instance && (model.selected === instance || !model.mayHaveDeadRival(instance));
+  const isNamed = !mayBeUnnamed || run.chooseValue({ 'without a name': false, '--profile': true });
   const topic = run.choose(TOPICS);
   const isDeletion = topics.has(topic);
   const options = [...(isNamed ? ['--profile', name] : []), ...credentialsFor(instance)];
   const result = await machine.call(['topics', isDeletion ? 'delete' : 'create', topic, ...options]);
   if (state !== 'running') {
     expectFailure(result, name);
+    return true;
+  }
+  const rival = isDeletion && !isNamed && model.selected === undefined ? model.targetIn070 : instance;
+  if (rival !== instance) {
+    for (const each of [name, rival?.name]) expectFailure(result, `--profile ${each}`);
     return true;
   }
   expectSuccess(result);

@@ -66,12 +66,47 @@ test('a terminal says when an instance is new, and when commands reach another o
     const { stderr } = await atTerminal(line);
     expect(stderr).toContain(`"${line.split(' ')[1]}" is new`);
     expect(stderr).not.toContain('Commands use');
+    expect(stderr).toContain(`Commands now use "${line.split(' ')[1]}"`);
   }
   expect((await atTerminal('start lab --brokers 1')).stderr).not.toContain('is new');
   expect((await atTerminal('start shop --create')).stderr).toMatch(
-    /^Commands use cluster "lab".*ottla profile use shop/s,
+    /^Commands use "lab" \(localhost:\d+\).*ottla profile use shop/s,
   );
   expect((await atTerminal('restart shop')).stdout).toContain('SASL users: alice');
+});
+
+test('every start that moves the target says so, and no other', async () => {
+  const [port, clusterPort] = [await freePort(), await freePort()];
+  writeFileSync(
+    user.path('compose.yaml'),
+    `name: app\nservices: {kafka: {image: apache/kafka, ports: ["${port}:9092"]}}`,
+  );
+  const movesOf = async (line: string) =>
+    /Commands now use "(\w+)" \(\S+\) instead of "(\w+)"/.exec((await succeeds(line)).stderr)?.slice(1);
+  for (const [line, expected] of [
+    ['start shop --create --port 0', undefined],
+    ['serve -d --name crm --port 0', ['crm', 'shop']],
+    ['compose up -d', ['app', 'crm']],
+    [`cluster up -n 1 -d --port ${clusterPort}`, ['cluster', 'app']],
+    ['start cluster', undefined],
+    ['restart cluster', undefined],
+    ['stop shop crm', undefined],
+    ['restart shop', ['shop', 'cluster']],
+    ['profile use shop', undefined],
+    ['start crm', undefined],
+  ] as const)
+    expect(await movesOf(line), line).toEqual(expected);
+});
+
+test('start means the selected instance on a terminal, and the default broker in a script', async () => {
+  for (const line of ['start shop --create --port 0', 'profile use shop', 'stop']) await succeeds(line);
+  expect(await user.runAtTerminal('start')).toMatchObject({ code: 0 });
+  expect(await states()).toEqual(['shop running']);
+  await succeeds('stop');
+  await succeeds('start --port 0');
+  expect(await states()).toEqual(['default running', 'shop stopped']);
+  await succeeds('restart');
+  expect(await states()).toEqual(['default running', 'shop running']);
 });
 
 test('the hint for a broker with a damaged record starts it', async () => {
@@ -143,20 +178,22 @@ test('a line without a name says which instance it means, and never deletes one 
   }
   const { name, clusterId } = await jsonOf('status');
   expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);
-  expect((await user.runAtTerminal('status')).stderr).toBe('Using "lab" (cluster)\n');
+  expect((await user.runAtTerminal('status')).stderr).toBe('');
   expect((await user.runAtTerminal('cluster', 'down', '--name', 'lab')).stdout).toContain('Stopped cluster "lab". To');
-  for (const line of ['stop', 'cluster restart 1'])
-    expect((await succeeds(line)).stderr).toMatch(/^Using cluster "cluster" in /);
+  expect((await succeeds('stop')).stdout).toBe('Already stopped: cluster "lab".\n');
+  expect((await succeeds('cluster restart 1')).stderr).toMatch(/^Using "cluster" \(localhost:\d+\)\n/);
   expect(await states()).toEqual(['cluster running', 'lab stopped']);
   await succeeds('profile add staging -b localhost:1');
   await succeeds('profile use staging');
-  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using cluster "cluster" in /);
+  expect((await succeeds('cluster stop')).stderr).toMatch(/^Using "cluster" \(localhost:\d+\)\n/);
   expect(await states()).toEqual(['cluster stopped', 'lab stopped']);
 });
 
 test('an address without a broker names the default broker that runs, instead of suggesting its start', async () => {
   const { bootstrapServers } = await jsonOf('start --port 0');
-  expect((await run('topics -b localhost:1')).stderr).toContain(`Your broker runs at ${bootstrapServers}.`);
+  expect((await run('topics -b localhost:1')).stderr).toBe(
+    `ottla topics: no broker at localhost:1. Running at other addresses: "default" (${bootstrapServers}).\n`,
+  );
 });
 
 test('Enter at the prompt takes the selected instance', async () => {
