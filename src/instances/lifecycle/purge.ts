@@ -5,6 +5,7 @@ import { FileInUseError } from '../../common/base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../../common/base/system/files/file-system.ts';
 import { knownTopics } from '../../common/base/system/files/own-partitions.ts';
 import { removeDataDir } from '../../common/base/system/files/safe-removal.ts';
+import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { ClusterError, ClusterLayout } from '../../local/cluster/layout.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
@@ -18,7 +19,7 @@ function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
   if (clusterId === undefined || containsClusterData(dataDir, clusterId)) return true;
   return (
     readClusterId(dataDir) === undefined &&
-    listDirectory(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$/.test(path))
+    listDirectory(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$|[\\/]\.lock$/.test(path))
   );
 }
 
@@ -28,7 +29,7 @@ function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
 function hasStaleFiles(layout: ClusterLayout): boolean {
   const ids = layout.nodeIds();
   return (
-    [layout.permissionPath, ...ids.map((id) => layout.logPath(id))].some(existsSync) &&
+    (layout.hasComposeState() || [layout.permissionPath, ...ids.map((id) => layout.logPath(id))].some(existsSync)) &&
     !ids.some((id) => containsClusterData(layout.dataDir(id), undefined))
   );
 }
@@ -47,8 +48,9 @@ export async function purgeInstance(
   try {
     for (const node of nodes.filter(({ cluster }) => cluster === undefined).reverse()) {
       const topics = knownTopics(nodeFileSystem, node.dataDirs);
-      // The first directory goes last, so that an interrupted removal can be repeated.
-      for (const dataDir of node.dataDirs.filter((each) => hasOwnFiles(each, node)).reverse())
+      const dataDirs = node.dataDirs.filter((each) => hasOwnFiles(each, node)).reverse();
+      // The metadata log names the partitions of all directories. It goes last, so that an interrupted removal can be repeated.
+      for (const dataDir of dataDirs.sort((a, b) => Number(hasMetadataRecords(a)) - Number(hasMetadataRecords(b))))
         remainingFiles.set(dataDir, removeDataDir(nodeFileSystem, dataDir, topics));
       unregisterInstance({ name: node.name ?? name, directory: node.directory, node: node.entry }, context.env);
     }

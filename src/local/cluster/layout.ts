@@ -171,7 +171,8 @@ export class PortError extends ClusterError {
 
 const NODE_FILES: FilePatterns = [
   [/^data$/, DATA_DIR_FILES],
-  [/^(node\.log(\.older)?|(server\.properties|process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
+  [/^(node\.log(\.older)?|(process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
+  [/^server\.properties(\.tmp)?$/],
 ];
 
 /** Empty for a file that cannot be read. */
@@ -375,7 +376,7 @@ export class ClusterLayout {
   /** Removes the cluster's files, and also the directory when it is empty then. Returns the files that are kept. */
   remove(): string[] {
     const composeFiles: FilePatterns = this.hasComposeState() ? [[/^compose\.json$/]] : [];
-    return removeOwnFiles(this.fileSystem, this.directory, [...composeFiles, ...CLUSTER_FILES]);
+    return removeOwnFiles(this.fileSystem, this.directory, [...CLUSTER_FILES, ...composeFiles]);
   }
 
   /** Like {@link remove}, but throws ClusterError when a process outside this cluster uses the data. */

@@ -149,19 +149,6 @@ describe('a data dir', () => {
     removeDataDir(nodeFileSystem, directory);
     expect(existsSync(directory)).toBe(false);
   });
-
-  test('counts as new after an interrupted removal: meta.properties is removed before the topic logs', () => {
-    write(...OWN);
-    const removed: string[] = [];
-    const remove = (path: string): void => {
-      removed.push(withSlashes(path.slice(directory.length + 1)));
-      nodeFileSystem.remove(path);
-    };
-    removeOwnFiles({ ...nodeFileSystem, remove }, directory, DATA_DIR_FILES);
-    const identity = removed.indexOf('meta.properties');
-    expect(removed.slice(0, identity).every((path) => path.startsWith('__cluster_metadata-0/'))).toBe(true);
-    expect(removed.slice(identity).some((path) => path.startsWith('__cluster_metadata-0/'))).toBe(false);
-  });
 });
 
 describe.each(['.DS_Store', '._.DS_Store', 'Thumbs.db', 'desktop.ini', 'Desktop.ini', '.directory'])(

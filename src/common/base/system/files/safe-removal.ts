@@ -84,17 +84,20 @@ export function isUserFile(fileSystem: FileSystem, path: string): boolean {
   return fileSystem.isDirectory(path) || !fileSystem.readFile(path).toString().startsWith(GENERATED_FILE_HEADER);
 }
 
-/** The files in an entry of `log.dirs`. Metadata and identity go first: after a partial removal the entry counts as new. */
+/**
+ * The files in an entry of `log.dirs`. Each goes before those that show it to be ottla's, so that an interrupted removal can be
+ * repeated.
+ */
 const FILES_EXCEPT_LOCK: FilePatterns = [
-  [/^__cluster_metadata-0$/, PARTITION_FILES],
-  [/^meta\.properties(\.tmp)?$/],
-  [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionFilter],
+  [/^(?!__cluster_metadata-0$).+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionFilter],
   [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint((\.next)?\.tmp)?$/],
+  [/^__cluster_metadata-0$/, PARTITION_FILES],
   [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...commonFiles('cluster.json'),
   [/^ottla-brokers\.properties(\.tmp)?$/],
   [/^\.shutdown-progress$/],
   [/^(bootstrap\.checkpoint|\.kafka_cleanshutdown(\.tmp)?|\.room|\.reserve|nul\.ottla-probe)$/],
+  [/^meta\.properties(\.tmp)?$/],
 ];
 
 export const DATA_DIR_FILES: FilePatterns = [...FILES_EXCEPT_LOCK, [/^\.lock$/]];
