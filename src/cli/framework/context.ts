@@ -87,6 +87,8 @@ export type ShutdownSignal = 'SIGHUP' | 'SIGINT' | 'SIGTERM';
 /** The exit code that a shell reports for a process that the signal ended. */
 export const SIGNAL_EXIT_CODES: Readonly<Record<ShutdownSignal, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
+export const isSignalExitCode = (code: number): boolean => Object.values(SIGNAL_EXIT_CODES).includes(code);
+
 export type OutputFormat = 'text' | 'json';
 
 /**

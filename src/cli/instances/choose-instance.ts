@@ -16,7 +16,7 @@ import {
 } from '../../instances/instance.ts';
 import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import { runningClusters } from '../../instances/running-clusters.ts';
-import type { CommandContext } from '../framework/context.ts';
+import { type CommandContext, isSignalExitCode } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
 import { type CommandResult, printResult } from '../framework/render.ts';
 import { printOnce } from '../framework/warnings.ts';
@@ -247,6 +247,7 @@ export async function forEachInstance(
   for (const instance of instances) {
     const printed = action(instance, io).then((result) => printResult(io, result));
     exitCode = (await printed.catch((error: unknown) => reportError(io, error))) || exitCode;
+    if (isSignalExitCode(exitCode)) break;
   }
   return { exitCode };
 }

@@ -23,7 +23,7 @@ import { findInstanceIn, syncInstances } from '../../../instances/registry.ts';
 import type { StartupInfo } from '../../../instances/startup-info.ts';
 import type { StartEntryPoint } from '../../../node/options/table.ts';
 import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
-import type { CommandContext } from '../../framework/context.ts';
+import { type CommandContext, isSignalExitCode } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
 import { canAsk, getInstanceByName, selectedInstance } from '../../instances/choose-instance.ts';
@@ -205,6 +205,7 @@ export async function start(
     const starts = peers.map((peer) => startOne(peer, flags, io).catch((error: unknown) => reportError(io, error)));
     for (const result of await Promise.all(starts))
       exitCode = (typeof result === 'number' ? result : await printResult(io, result)) || exitCode;
+    if (isSignalExitCode(exitCode)) break;
   }
   return { exitCode };
 }
