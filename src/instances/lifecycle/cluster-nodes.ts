@@ -8,6 +8,7 @@ import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import type { LocalInstance, ManagedCluster } from '../instance.ts';
 import { rethrowWithPortOwner } from '../ports.ts';
+import { cancellable } from './cancellable.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { reportVariables } from './cluster-variables.ts';
 import { dryRun } from './detached-broker.ts';
@@ -65,7 +66,7 @@ export function prepareCluster(
       const starts = ids.filter((_, i) => !responsive[i]).map((id) => cluster.startNode(id));
       await settleAll(starts).catch((error: unknown) => rethrowWithPortOwner(error, true, context.env));
       reportVariables(cluster, context);
-      await writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
+      await cancellable(context, { start: () => writeClusterSeed(cluster, { seed: undefined, startedMs }, context) });
     },
   };
 }

@@ -1,6 +1,5 @@
 /** Starts an individual broker (not a node of `ottla cluster`), unless it is running already. */
 import { existsSync, statfsSync, statSync } from 'node:fs';
-import { constants } from 'node:os';
 import { join } from 'node:path';
 import { sleep } from '../../common/base/clock.ts';
 import { attempt, messageOf } from '../../common/base/errors.ts';
@@ -12,7 +11,7 @@ import { commandName } from '../../local/cluster/processes/command-name.ts';
 import { acquireLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
 import { livenessOf } from '../../local/cluster/processes/liveness.ts';
 import type { LifecycleContext } from '../context.ts';
-import { InstanceError, rejectionError } from '../error.ts';
+import { rejectionError } from '../error.ts';
 import type { InstanceNode } from '../instance.ts';
 import { isAlive } from '../instance.ts';
 import { localInstances } from '../instances.ts';
@@ -26,6 +25,7 @@ import type { StartupInfo } from '../startup-info.ts';
 import type { BrokerPlan } from './broker-plan.ts';
 import { planBroker } from './broker-plan.ts';
 import { withAssignedPort } from './broker-ports.ts';
+import { cancellable } from './cancellable.ts';
 import { DetachedBroker, dryRun } from './detached-broker.ts';
 import { reportFreshStart } from './missing-data.ts';
 import type { PreparedStart } from './start.ts';
@@ -152,33 +152,37 @@ function waitingText({ name, node, context }: BrokerPlan): Message {
 export function startBroker(cliOptions: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
   return launchUnlessRunning({ ...cliOptions, detach: true }, context, async (plan, _release, replan) => {
     const hadLog = existsSync(brokerLogPath(plan.name, plan.node?.logPath, context.env) ?? '');
-    const launch = DetachedBroker.of(plan);
-    let interrupt: NodeJS.Signals | undefined;
-    const unhook = context.onInterrupt((signal) => {
-      interrupt = signal;
-      launch.stop();
-    }, 'the broker to stop cleanly');
-    let state = await launch.waitForState();
-    if (state === 'waiting') context.report(waitingText(plan));
-    for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await launch.waitForState())
-      await sleep(context.clock, POLL_MS);
-    unhook();
-    launch.disconnect();
-    const { announcement: startupInfo, messages } = launch;
-    if (state === 'ready' && startupInfo !== undefined) {
+    let launch: DetachedBroker | undefined;
+    const start = async (isCancelled: () => boolean): Promise<DetachedBroker> => {
+      launch = DetachedBroker.of(plan);
+      let state = await launch.waitForState();
+      if (state === 'waiting' && !isCancelled()) context.report(waitingText(plan));
+      for (; state === 'waiting'; state = await launch.waitForState()) await sleep(context.clock, POLL_MS);
+      return launch;
+    };
+    const removeNewLog = ({ logPath }: DetachedBroker): void => {
+      if (!hadLog && replan().node?.entry === undefined) removeLog(logPath);
+    };
+    const launched = await cancellable(context, {
+      start,
+      onInterrupt: () => launch?.stop(),
+      async undo(stopping) {
+        while ((await stopping.waitForState()) !== 'exited') await sleep(context.clock, POLL_MS);
+        removeNewLog(stopping);
+      },
+      waitsFor: 'the broker to stop cleanly',
+      message: 'interrupted; the broker is stopped again',
+    }).finally(() => launch?.disconnect());
+    const { announcement: startupInfo, messages, exitDescription } = launched;
+    if (exitDescription === undefined && startupInfo !== undefined) {
       for (const message of messages) context.report(message);
       return { name: plan.name, announcement: startupInfo, isZooKeeper: plan.options.isZooKeeper };
     }
     // A start without the lock, such as a plain `ottla serve`, may have been faster.
-    const currentPlan = replan();
-    const winner = interrupt === undefined ? await findRunningBroker(currentPlan) : undefined;
+    const winner = await findRunningBroker(replan());
     if (winner !== undefined) return winner;
-    const error = launch.error();
-    if (!hadLog && currentPlan.node?.entry === undefined) removeLog(launch.logPath);
-    if (interrupt !== undefined)
-      throw new InstanceError('CANCELLED', 'interrupted; the broker is stopped again', {
-        exitCode: 128 + constants.signals[interrupt],
-      });
+    const error = launched.error();
+    removeNewLog(launched);
     context.reportWithError(messages);
     throw error;
   });

@@ -37,13 +37,11 @@ import { DEFAULT_PORT } from '../options/broker-configs.ts';
 import { portsOfOtherInstances, rethrowWithPortOwner } from '../ports.ts';
 import { findInstanceIn, syncInstances, unregisterMissing } from '../registry.ts';
 import { markSeeding } from '../seeding.ts';
+import { cancellable } from './cancellable.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { reportVariables } from './cluster-variables.ts';
 import { checkParentExists, reportFreshStart } from './missing-data.ts';
 import { killNodesWithLostData } from './stop.ts';
-
-/** The reason why a command still runs after Ctrl-C. */
-export const SHUTDOWN_WAIT_REASON = 'the nodes to stop cleanly';
 
 export interface ClusterLocation {
   readonly directory: string;
@@ -231,14 +229,14 @@ export function startCluster(
   options: StartOptions,
   context: LifecycleContext,
 ): Promise<StartedCluster> {
-  let isCancelled = false;
-  const unhook = context.onInterrupt(() => {
-    isCancelled = true;
-  }, SHUTDOWN_WAIT_REASON);
-  const start = (): Promise<StartedCluster> => findOrCreate(location, options, () => isCancelled, context);
-  return withLauncherLock(location.directory, context.clock, () => isCancelled, start)
-    .catch((error: unknown) =>
-      rethrowWithPortOwner(error, new ClusterLayout(location.directory, nodeFileSystem).hasComposeState(), context.env),
-    )
-    .finally(unhook);
+  const { directory } = location;
+  return cancellable(context, {
+    start: (isCancelled) =>
+      withLauncherLock(directory, context.clock, isCancelled, () =>
+        findOrCreate(location, options, isCancelled, context),
+      ).catch((error: unknown) =>
+        rethrowWithPortOwner(error, new ClusterLayout(directory, nodeFileSystem).hasComposeState(), context.env),
+      ),
+    undo: async ({ cluster, runningBefore }) => runningBefore === 0 && cluster.stop(),
+  });
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/base/clock.ts';
-import { SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
+import { SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/cancellable.ts';
 import { Cluster } from '../../../local/cluster/cluster.ts';
 import { type ClusterStatus, clusterStatus, withCurrentProcessStates } from '../../../local/cluster/status.ts';
 import { CommandError } from '../../framework/error.ts';

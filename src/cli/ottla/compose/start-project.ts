@@ -11,9 +11,10 @@ import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText, type Message, uniqueMessages } from '../../../common/base/text/hint.ts';
 import type { UserChanges } from '../../../common/security/setup/user-changes.ts';
+import { cancellable, SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/cancellable.ts';
 import { checkNodes } from '../../../instances/lifecycle/cluster-nodes.ts';
 import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
-import { launchNodes, SHUTDOWN_WAIT_REASON } from '../../../instances/lifecycle/start-cluster.ts';
+import { launchNodes } from '../../../instances/lifecycle/start-cluster.ts';
 import { killNodesWithLostData } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { keepingUptime } from '../../../instances/uptime.ts';
@@ -82,13 +83,15 @@ export async function up(context: ComposeContext, services: readonly string[], o
   const { io, project } = context;
   // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
   // running.
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted }) => {
-    const start = (): Promise<ProjectCluster[]> => startAll(context, services, options, isInterrupted);
-    const clusters = await withLauncherLock(project.directory, io.clock, isInterrupted, start);
-    if (isInterrupted()) {
-      for (const { cluster } of clusters) await cluster.stop();
-      throw new CommandError('CANCELLED', 'interrupted; the brokers are stopped again', { exitCode: 130 });
-    }
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async () => {
+    const clusters = await cancellable(context.lifecycle, {
+      start: (isCancelled) =>
+        withLauncherLock(project.directory, io.clock, isCancelled, () =>
+          startAll(context, services, options, isCancelled),
+        ),
+      undo: (started) => Promise.all(started.map(({ cluster }) => cluster.stop())),
+      message: 'interrupted; the brokers are stopped again',
+    });
     if (io.output === 'text') await printMovedTarget(io);
     if (!options.detach && !options.wait && options.start !== false && clusters.length > 0)
       await superviseInForeground(context, clusters);
@@ -210,7 +213,7 @@ async function startAll(
   let running: Promise<InitPlan> | undefined;
   const runScripts = (): Promise<InitPlan> => {
     running ??= planInit(file, plan, () => {
-      if (isCancelled()) throw new CommandError('CANCELLED', 'interrupted', { exitCode: 130 });
+      if (isCancelled()) throw new ClusterError('interrupted');
     }).then((init) => {
       warnAll(io, init.warnings);
       return init;
