@@ -1,6 +1,8 @@
 /** Resolves the configs of a node from all their sources, for brokers, clusters and compose projects alike. */
-import { inMillisecondsName, inTopicUnits, isBrokerProperty } from './config-tables.ts';
+import { isBrokerProperty } from './config-tables.ts';
 import { type Environment, JAVA_OPTIONS_VARIABLE, namesJaasFile, variablesOfProperties } from './env-variables.ts';
+import { listOf } from './properties.ts';
+import { isRetention, isSameSetting, keepsLonger } from './retention.ts';
 
 export interface ConfigVariable {
   readonly name: string;
@@ -26,6 +28,10 @@ export interface ConfigSources {
   readonly defaults?: readonly SourcedProperty[];
   readonly file?: readonly SourcedProperty[];
   readonly rememberedVariables?: Environment | undefined;
+  /** True when they are known to have beaten the overrides, as they did in the clusters of releases up to 0.7.0. */
+  readonly rememberedBeatOverrides?: boolean;
+  /** The properties that the options of this start change. They overrule only the remembered variables. */
+  readonly changed?: readonly FixedProperty[] | undefined;
   readonly shell?: Environment;
   /** Those of `--override`, or the values of a compose file. */
   readonly overrides?: readonly FixedProperty[];
@@ -48,7 +54,7 @@ export interface NodeConfigs {
   readonly variables: readonly ConfigVariable[];
   /** The variables that lose against another value. */
   readonly overruled: readonly OverruledVariable[];
-  /** The retention of later sources that has no effect, because a variable in a smaller unit keeps records longer. */
+  /** The retention of later sources that has no effect, because a variable keeps data longer. */
   readonly outlasted: readonly FixedProperty[];
 }
 
@@ -79,28 +85,54 @@ export function isReadByBroker(property: string): boolean {
   return property !== 'sasl.jaas.config' && isBrokerProperty(property);
 }
 
-/** From the one that Kafka prefers. */
-const RETENTION_PROPERTIES = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'];
+const LISTENERS = 'listeners';
+export const ADVERTISED_LISTENERS = 'advertised.listeners';
 
-function retentionMsOf({ name, value = '' }: FixedProperty): number {
-  const retentionMs = Number(inTopicUnits(name, value));
-  return retentionMs < 0 ? Number.POSITIVE_INFINITY : retentionMs;
+const lastNamed = <Property extends FixedProperty>(name: string, properties: readonly Property[]) =>
+  properties.findLast((each) => each.name === name);
+
+export function portsByListener(value: string | undefined): Map<string, string> {
+  const listeners = listOf(value?.toUpperCase());
+  return new Map(listeners.map((text) => [text.replace(/:.*/s, ''), text.slice(text.lastIndexOf(':') + 1)]));
 }
 
-/** True when Kafka would prefer the first retention to the second, and that keeps records longer. */
-function outlasts(first: FixedProperty, second: FixedProperty): boolean {
-  const [rank = -1, otherRank = -1] = [first, second].map(({ name }) => RETENTION_PROPERTIES.indexOf(name));
-  return rank >= 0 && rank < otherRank && retentionMsOf(first) > retentionMsOf(second);
+/** True when a source advertises one of its listeners, and that has been replaced by one on another port. */
+function advertisesReplacedListener(source: readonly FixedProperty[], listeners: FixedProperty | undefined) {
+  const [own, bound] = [portsByListener(lastNamed(LISTENERS, source)?.value), portsByListener(listeners?.value)];
+  return [...portsByListener(lastNamed(ADVERTISED_LISTENERS, source)?.value)].some(
+    ([name, port]) => own.has(name) && ![port, own.get(name)].includes(bound.get(name)),
+  );
+}
+
+interface Contest {
+  readonly property: VariableProperty;
+  /** The later property that overrules the variable. */
+  readonly winner: FixedProperty | undefined;
 }
 
 /**
  * Kafka prefers `log.retention.ms` to `log.retention.hours`, wherever they are set. So a variable yields to a later source in any
- * unit, or it would beat that source after all. But Kafka's rule stays where ours would delete records sooner.
+ * unit, or it would beat that source after all. Advertised listeners yield together with their listeners.
  */
-function contest(property: VariableProperty, later: readonly FixedProperty[], mayOutlast: boolean) {
-  const rivals = later.filter((other) => inMillisecondsName(other.name) === inMillisecondsName(property.name));
-  const isKept = mayOutlast && rivals.every((rival) => outlasts(property, rival));
-  return { property, winner: isKept ? undefined : rivals.at(-1), outlasted: isKept ? rivals : [] };
+function contestsOf(properties: VariableProperty[], source: VariableProperty[], later: FixedProperty[]): Contest[] {
+  const listeners = lastNamed(LISTENERS, [...source, ...later]);
+  return properties.map((property) => {
+    const isStale = property.name === ADVERTISED_LISTENERS && advertisesReplacedListener(source, listeners);
+    const rival = later.findLast(({ name }) => isSameSetting(name, property.name));
+    return { property, winner: rival ?? (isStale ? listeners : undefined) };
+  });
+}
+
+const unbeatenOf = (contests: readonly Contest[]): VariableProperty[] =>
+  contests.flatMap(({ property, winner }) => (winner === undefined ? property : []));
+
+const hasSetting = (properties: readonly FixedProperty[], name: string): boolean =>
+  properties.some((each) => isSameSetting(each.name, name));
+
+/** Takes each setting from another ranking of the properties, if that keeps data longer. */
+function keepLongerRetention(byName: Map<string, FixedProperty>, ranking: readonly FixedProperty[]): void {
+  const longer = ranking.filter(({ name }) => isRetention(name) && keepsLonger(name, ranking, [...byName.values()]));
+  for (const property of longer) byName.set(property.name, property);
 }
 
 /**
@@ -114,18 +146,32 @@ export function resolveNodeConfigs(
   const { defaults = [], file = [], rememberedVariables = {}, shell = {}, overrides = [], options = [] } = sources;
   const inShell = variableProperties(shell, false);
   // 0.7.0 has also remembered unused variables.
-  const remembered = variableProperties(rememberedVariables, true).filter(
-    ({ name, variable }) => isUsed(name) && shell[variable.name] === undefined,
+  const lastVariables = variableProperties(rememberedVariables, true).filter(({ name }) => isUsed(name));
+  const remembered = lastVariables.filter(({ variable }) => shell[variable.name] === undefined);
+  const [fixed, changed] = [[...overrides, ...options], sources.changed ?? []];
+  const shellContests = contestsOf(inShell, inShell, fixed);
+  const allContests = [...contestsOf(remembered, lastVariables, [...inShell, ...changed, ...fixed]), ...shellContests];
+  const unmoved = (source: readonly FixedProperty[]): readonly FixedProperty[] =>
+    advertisesReplacedListener(source, lastNamed(LISTENERS, [...source, ...options]))
+      ? source.filter(({ name }) => name !== ADVERTISED_LISTENERS)
+      : source;
+  const ranked = [...defaults, ...unmoved(file), ...unbeatenOf(allContests), ...unmoved(overrides), ...options];
+  const byName = new Map<string, FixedProperty>(ranked.map((property) => [property.name, property]));
+
+  // A variable does not yield where that deletes data sooner than Kafka's own rule for units, or than the last start.
+  const isUnchanged = ({ name }: FixedProperty): boolean => !hasSetting(changed, name);
+  const allowed = sources.hasComposeFile ? unbeatenOf(shellContests) : inShell;
+  const byKafka = [...defaults, ...file, ...remembered.filter(isUnchanged), ...allowed, ...fixed];
+  const newInShell = inShell.filter(({ name, value }) => lastNamed(name, lastVariables)?.value !== value);
+  const repeated = [...remembered, ...inShell].filter(
+    (each) => isUnchanged(each) && !hasSetting(newInShell, each.name),
   );
-  const fixed = [...overrides, ...options];
-  const contests = [
-    ...remembered.map((property) => contest(property, [...inShell, ...fixed], true)),
-    ...inShell.map((property) => contest(property, fixed, sources.hasComposeFile !== true)),
-  ];
-  const outlasted = contests.flatMap((each) => each.outlasted);
-  const unbeaten = contests.flatMap(({ property, winner }) => (winner === undefined ? property : []));
-  const byName = new Map<string, FixedProperty>();
-  for (const property of [...defaults, ...file, ...unbeaten, ...fixed]) byName.set(property.name, property);
+  keepLongerRetention(byName, byKafka);
+  if (sources.rememberedBeatOverrides) keepLongerRetention(byName, [...byKafka, ...repeated]);
+
+  const isKept = ({ property }: Contest): boolean => byName.get(property.name) === property;
+  const outlasted = allContests.filter(isKept).flatMap(({ winner }) => winner ?? []);
+  const contests = allContests.filter((contest) => !isKept(contest));
   const properties = [...byName.values()].filter((each): each is SourcedProperty => each.value !== undefined);
 
   const jaas = jaasVariable(shell, false) ?? jaasVariable(rememberedVariables, true);
@@ -138,6 +184,13 @@ export function resolveNodeConfigs(
       : { ...variable, property: winner.name, origin: winner.origin };
   });
   return { properties, variables: jaas ? [...variables, jaas] : variables, overruled, outlasted };
+}
+
+/** The properties of `--override` that have another value than before. An empty value only removes one. */
+export function changedOverrides(given: Environment = {}, before: Environment = {}): FixedProperty[] {
+  return Object.entries(given).flatMap(([name, value]) =>
+    value === '' || value === before[name] ? [] : { name, value, origin: '--override' },
+  );
 }
 
 export function propertyValues({ properties }: NodeConfigs): Map<string, string> {

@@ -23,5 +23,9 @@ export function reportVariables(cluster: Cluster, { env, report }: LifecycleCont
   const launched = launchedVariables(cluster);
   const name = launched.variables.length > 0 ? findInstanceIn(cluster.layout.directory, env)?.name : undefined;
   const isWhole = cluster.launchedConfigs.size === cluster.nodes.length;
-  for (const notice of variableNotices(launched, name, isWhole)) report(notice);
+  // The start of some nodes does not store the shell's variables, but the cluster may remember the same ones.
+  const variables = launched.variables.map((each) =>
+    !isWhole && cluster.spec.variables?.[each.name] === each.value ? { ...each, isRemembered: true } : each,
+  );
+  for (const notice of variableNotices({ ...launched, variables }, name, isWhole)) report(notice);
 }

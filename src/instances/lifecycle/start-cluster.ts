@@ -14,7 +14,7 @@ import type { ClusterSpec } from '../../local/cluster/layout.ts';
 import { ClusterError, ClusterLayout, isBroker } from '../../local/cluster/layout.ts';
 import { withoutRemovedLog } from '../../local/cluster/processes/exit-error.ts';
 import { withLauncherLock } from '../../local/cluster/processes/launcher-lock.ts';
-import { changeSpec } from '../../local/cluster/spec/changes.ts';
+import { changedProperties, changeSpec } from '../../local/cluster/spec/changes.ts';
 import { containerPortsOf } from '../../local/cluster/spec/container-ports.ts';
 import { unpinnedPorts } from '../../local/cluster/spec/movable-ports.ts';
 import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
@@ -143,11 +143,13 @@ async function createCluster(
 ): Promise<Cluster> {
   const planned = await newSpec(location, plan, last, context);
   const spec = last ? (await changeSpec(planned, plan, context.random)).spec : planned;
-  return Cluster.fromSpec(
+  const cluster = Cluster.fromSpec(
     location.directory,
     { ...spec, name: location.name ?? spec.name },
     clusterEnvironment(context),
   );
+  if (last) cluster.changedProperties = changedProperties(last, plan);
+  return cluster;
 }
 
 /** Starts all nodes of a cluster, and loads its seed. A new cluster that fails is removed, so its options do not affect the next attempt. */

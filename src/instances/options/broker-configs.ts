@@ -7,6 +7,7 @@ import { originsIn } from '../../common/configs/env-variables.ts';
 import { logDirsText, resolveLogDirs, resolveLogDirsOption } from '../../common/configs/log-dirs.ts';
 import type { ConfigSources, FixedProperty, NodeConfigs, SourcedProperty } from '../../common/configs/node-configs.ts';
 import {
+  ADVERTISED_LISTENERS,
   propertyOrigins,
   propertyValues,
   resolveNodeConfigs,
@@ -58,6 +59,7 @@ function namedSources(options: BrokerOptions, { env, cwd }: Shell): ConfigSource
   return {
     file: sourcedProperties(inFile, fileOrigin),
     rememberedVariables: remembered?.variables,
+    changed: remembered?.changed,
     shell: env,
     overrides: sourcedProperties(Object.entries(config), overrideOrigin),
   };
@@ -176,11 +178,14 @@ export function brokerConfigs(options: BrokerOptions, shell: Shell): BrokerConfi
     isClassicBroker(values, options) ? isClassicProperty : undefined,
   );
   const properties = propertyValues(resolved);
+  const advertised = configured.properties.find(({ name }) => name === ADVERTISED_LISTENERS);
+  const isAdvertisedDropped = advertised && !advertised.variable && !properties.has(ADVERTISED_LISTENERS);
   const warnings = [
     ...logDirs.warnings,
     ...ignoredLogDirWarnings(values, sources.file ?? []),
     ...ignoredDirWarnings(properties, options, shell),
     ...replacedListenerWarnings(configured, properties, options),
+    ...(isAdvertisedDropped ? [`${ADVERTISED_LISTENERS} has no effect, because its listener is replaced`] : []),
   ];
   return { ...resolved, hasListeners: values.has('listeners'), warnings };
 }

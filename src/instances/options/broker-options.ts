@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { isPipeOrDevice } from '../../common/base/system/files/bounded-read.ts';
 import type { Environment } from '../../common/configs/env-variables.ts';
 import { dataDirsOf } from '../../common/configs/log-dirs.ts';
-import { type NodeConfigs, propertyValues } from '../../common/configs/node-configs.ts';
+import { type FixedProperty, type NodeConfigs, propertyValues } from '../../common/configs/node-configs.ts';
 import { readPropertiesFile } from '../../common/configs/properties.ts';
 import type { StartFlags, StartOptions } from '../../node/options/table.ts';
 import type { SeedSource } from '../../services/test-api/seeds/source.ts';
@@ -15,6 +15,8 @@ interface RememberedSources {
   readonly variables: Environment;
   /** The properties of `--override` that were not given again. */
   readonly overrideNames: readonly string[];
+  /** The properties that the given options change. */
+  readonly changed: readonly FixedProperty[];
   /** True when `--config` was not given again. */
   readonly hasFile: boolean;
 }

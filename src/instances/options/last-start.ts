@@ -12,12 +12,19 @@ import {
   withoutConfigVariables,
   withoutVariables,
 } from '../../common/configs/env-variables.ts';
-import { type NodeConfigs, usedVariablesIn, variableValues } from '../../common/configs/node-configs.ts';
+import {
+  ADVERTISED_LISTENERS,
+  changedOverrides,
+  type NodeConfigs,
+  usedVariablesIn,
+  variableValues,
+} from '../../common/configs/node-configs.ts';
 import type { StartOptionName } from '../../node/options/table.ts';
-import { flagOf, optionsAcceptedBy } from '../../node/options/table.ts';
+import { flagOf, optionsAcceptedBy, shorthandProperties } from '../../node/options/table.ts';
 import type { LifecycleContext } from '../context.ts';
 import { type InstanceError, rejectionError } from '../error.ts';
 import { digestOf } from '../instance-records.ts';
+import { portOfAddress } from '../nodes.ts';
 import type { StartupInfo } from '../startup-info.ts';
 import { brokerConfigs } from './broker-configs.ts';
 import { configsOf, type ServeOptions } from './broker-options.ts';
@@ -157,13 +164,14 @@ function removesProperty([name, value]: [string, string]): boolean {
 /** Adds the options and variables of the last start to a command line, whose own options win. */
 export function withLastOptions(
   options: ServeOptions,
-  { options: last, environment = {} }: LastStart,
+  { options: last, environment = {}, announcement }: LastStart,
   context: LifecycleContext,
 ): ServeOptions {
   const names = activePersistentOptions(last, context).filter((name) => name !== 'users' || options.noUsers !== true);
   const removed = Object.entries(options.config ?? {}).flatMap((entry) => (removesProperty(entry) ? entry[0] : []));
   const overrides = Object.entries({ ...last.config, ...options.config }).filter(([name]) => !removed.includes(name));
   const removedVariables = removed.flatMap((name) => variablesOfProperties(environment).get(name) ?? []);
+  const isMoved = options.port && options.port !== (portOfAddress(announcement?.ready.bootstrapServers) ?? last.port);
   return {
     ...pick(last, [...names, 'fileProperties', 'isFilePiped', 'port', 'isZooKeeper']),
     ...options,
@@ -171,6 +179,11 @@ export function withLastOptions(
     remembered: {
       variables: withoutVariables(environment, [...removedVariables, ...(context.unsetVariables ?? [])]),
       overrideNames: Object.keys(last.config ?? {}).filter((name) => options.config?.[name] === undefined),
+      changed: [
+        ...shorthandProperties(options),
+        ...changedOverrides(options.config, last.config),
+        ...(isMoved ? [{ name: ADVERTISED_LISTENERS, origin: '--port' }] : []),
+      ],
       hasFile: options.configFile === undefined,
     },
   };

@@ -3,11 +3,13 @@ import { shellWord } from '../../common/base/system/shell-word.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { isSecretProperty } from '../../common/base/text/secret-names.ts';
-import type {
-  ConfigVariable,
-  FixedProperty,
-  NodeConfigs,
-  OverruledVariable,
+import { variablesOfProperties } from '../../common/configs/env-variables.ts';
+import {
+  type ConfigVariable,
+  type FixedProperty,
+  type NodeConfigs,
+  type OverruledVariable,
+  variableValues,
 } from '../../common/configs/node-configs.ts';
 
 /** Only numbers and booleans are shown, because any text may contain a secret. */
@@ -24,8 +26,9 @@ function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): Me
     : hintText`${variableText(variable)} ${reason}. To drop the variable: [[unset ${safeLine(shellWord(name))}]]`;
 }
 
-function outlastedNotice({ name, origin }: FixedProperty): string {
-  return safeLine(`${name} from ${origin} has no effect, because a variable in a smaller unit keeps records longer`);
+function outlastedNotice({ name, origin }: FixedProperty, variables: readonly ConfigVariable[]): string {
+  const unit = variablesOfProperties(variableValues(variables)).has(name) ? '' : ' in a smaller unit';
+  return safeLine(`${name} from ${origin} has no effect, because a variable${unit} keeps records longer`);
 }
 
 /** Without such a variable, a cluster would not find its data. */
@@ -56,7 +59,7 @@ export function variableNotices(
 ): Message[] {
   const conflicts = [
     ...overruled.map((variable) => overruledNotice(variable, isWholeStart)),
-    ...new Set(outlasted.map(outlastedNotice)),
+    ...new Set(outlasted.map((property) => outlastedNotice(property, variables))),
   ];
   if (instanceName === undefined) return conflicts;
   const earlier = variables.filter(({ isRemembered }) => isRemembered);

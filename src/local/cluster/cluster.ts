@@ -12,12 +12,14 @@ import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import type { Environment } from '../../common/configs/env-variables.ts';
 import { JAVA_OPTIONS_VARIABLE, originsVariable, withoutVariables } from '../../common/configs/env-variables.ts';
 import {
+  type FixedProperty,
   propertyOrigins,
   propertyValues,
   unknownPropertyText,
   variableValues,
 } from '../../common/configs/node-configs.ts';
 import { propertiesText } from '../../common/configs/properties.ts';
+import { keepsLonger } from '../../common/configs/retention.ts';
 import type { UserChanges } from '../../common/security/setup/user-changes.ts';
 import { userChangesVariable } from '../../common/security/setup/user-changes.ts';
 import { nodeAdminClient } from './cluster-client.ts';
@@ -36,7 +38,7 @@ import { isNodeResponsive, waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
 import { certificatesOf, withSecurity, writeFilesForClients } from './security/access.ts';
 import { storeUsers, usersWithChangedPassword } from './security/users.ts';
-import { changeSpec, movedPort } from './spec/changes.ts';
+import { changedProperties, changeSpec, movedPort } from './spec/changes.ts';
 import { withContainerPortIfEnabled } from './spec/container-ports.ts';
 import { type ClientPortField, withFreePorts } from './spec/movable-ports.ts';
 import { type ClusterNodeConfigs, clusterNodeConfigs } from './spec/node-configs.ts';
@@ -103,6 +105,8 @@ export class Cluster {
   readonly unpinnedPorts: ClientPortField[] = [];
   /** The fault rules that the next {@link start} adds. */
   readonly initialFaults: InitialFault[] = [];
+  /** The properties that the options of the next {@link start} change. */
+  changedProperties: readonly FixedProperty[] = [];
   /** The time of the last write before the last start; undefined unless that started all nodes. */
   idleSinceMs: number | undefined;
 
@@ -260,11 +264,10 @@ export class Cluster {
   ): Promise<string[]> {
     const stopped = stoppedIds.map((id) => this.node(id));
     await probePorts(stopped.flatMap(portsOf));
-    const { variables } = this.#spec;
+    const before = this.#spec;
     try {
       const resolved = this.#resolveConfigs(stopped);
-      if (stopped.length === this.nodes.length && this.#environment.shell !== undefined)
-        this.#storeVariables(variableValues(resolved.flatMap(({ configs }) => configs.variables)));
+      this.#rememberVariables(resolved, stopped.length === this.nodes.length);
       const isRestart = stopped.some(({ id }) => this.layout.fileSystem.exists(this.layout.dataDir(id)));
       const ids = this.#ids.filter((id) => !unavailable.has(id));
       await this.#launch(resolved, fileUsers ?? this.#userChanges(), ids, isCancelled);
@@ -274,7 +277,7 @@ export class Cluster {
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
-      this.#storeVariables(variables);
+      this.#storeVariables(before);
       throw error;
     }
   }
@@ -283,8 +286,24 @@ export class Cluster {
     return nodes.map((node) => ({ node, configs: this.configsOf(node) }));
   }
 
-  #storeVariables(variables: ClusterSpec['variables'] = {}): void {
-    if (!isDeepStrictEqual(variables, this.#spec.variables ?? {})) this.#writeSpec({ ...this.#spec, variables });
+  /** The start of only some nodes adds only the variables that keep data longer. */
+  #rememberVariables(resolved: readonly ResolvedNode[], isWholeStart: boolean): void {
+    if (this.#environment.shell === undefined) return;
+    const variables = resolved.flatMap(({ node, configs: { variables, properties } }) => {
+      if (isWholeStart || variables.length === 0) return variables;
+      const withoutShell = this.configsOf(node, this.#spec, {}).properties;
+      return properties.flatMap(({ name, variable }) =>
+        variable && keepsLonger(name, properties, withoutShell) ? variable : [],
+      );
+    });
+    const kept: Partial<ClusterSpec> = isWholeStart ? {} : this.#spec;
+    this.#storeVariables({ ...kept, variables: { ...kept.variables, ...variableValues(variables) } });
+  }
+
+  #storeVariables({ variables = {}, hasUnknownVariables }: Partial<ClusterSpec>): void {
+    const spec = this.#spec;
+    if (!isDeepStrictEqual(variables, spec.variables ?? {}) || hasUnknownVariables !== spec.hasUnknownVariables)
+      this.#writeSpec({ ...spec, variables, hasUnknownVariables });
   }
 
   /** Faults do not survive a full stop. Users must be stored again when the metadata log is gone. */
@@ -366,6 +385,7 @@ export class Cluster {
       this.#environment.random,
     );
     this.#resetsPasswords = plan.security?.users !== undefined;
+    if (!isRunning) this.changedProperties = changedProperties(this.#spec, plan);
     if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
       throw hintedError(
@@ -377,14 +397,23 @@ export class Cluster {
   }
 
   /** The configs with which a node would start now. Creates the certificates that they name. */
-  configsOf(node: NodeSpec, spec = this.#spec): ClusterNodeConfigs {
-    const { shell = process.env, unsetVariables = [] } = this.#environment;
+  configsOf(node: NodeSpec, spec = this.#spec, shell = this.#environment.shell ?? process.env): ClusterNodeConfigs {
+    const { unsetVariables = [] } = this.#environment;
     const plain = nodeProperties(spec, node, this.layout.dataDir(node.id));
     const certificates = certificatesOf(spec, this.layout, this.#environment);
     const complete = withSecurity(withContainers(node, plain), spec.security, certificates);
     const rememberedVariables = withoutVariables(spec.variables ?? {}, unsetVariables);
     const isCompose = this.layout.hasComposeState();
-    return clusterNodeConfigs({ spec, node, isCompose, plain, complete, rememberedVariables, shell });
+    return clusterNodeConfigs({
+      spec,
+      node,
+      isCompose,
+      plain,
+      complete,
+      rememberedVariables,
+      shell,
+      changed: this.changedProperties,
+    });
   }
 
   #startNode({ node, configs }: ResolvedNode, userChanges: UserChanges | undefined): Launch {
@@ -412,7 +441,9 @@ export class Cluster {
     this.#environment.checkPorts?.(portsOf(node), this.layout.directory);
     if (this.process(id).state() === 'stopped') await probePorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
-    await this.#launch(this.#resolveConfigs([node]), this.#userChanges(), awaited, () => false);
+    const resolved = this.#resolveConfigs([node]);
+    await this.#launch(resolved, this.#userChanges(), awaited, () => false);
+    this.#rememberVariables(resolved, false);
     if (awaited.length > 0) await this.#finishUserChanges([node]);
   }
 

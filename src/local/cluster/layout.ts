@@ -110,6 +110,8 @@ export interface ClusterSpec {
   readonly name?: string | undefined;
   /** The KAFKA_* environment variables saved from earlier starts. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** True when the last start was that of a release before 0.7.0, which has saved none. */
+  readonly hasUnknownVariables?: true | undefined;
   /** The origin of these properties in messages, when it is not `--override`. */
   readonly configOrigin?: string | undefined;
   /** The variable, file or option of a compose file that sets each property, by node id. */

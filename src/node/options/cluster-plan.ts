@@ -3,7 +3,7 @@
 import type { SecurityFlags } from '../../common/security/setup/security-options.ts';
 import type { NodeFlags } from '../../local/cluster/layout.ts';
 import type { ClusterPlan } from '../../local/cluster/spec/plan.ts';
-import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
+import { flagOf, START_OPTIONS, type StartOptions, shorthandProperties } from './table.ts';
 
 /** The security options that the user set explicitly. */
 export function securityFlagsOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityFlags> {
@@ -24,5 +24,10 @@ export function nodeFlagsOf(options: Readonly<Partial<Record<keyof StartOptions,
 }
 
 export function clusterPlanOf(options: StartOptions): ClusterPlan {
-  return { ...options, security: securityFlagsOf(options), nodeFlags: nodeFlagsOf(options) };
+  return {
+    ...options,
+    security: securityFlagsOf(options),
+    nodeFlags: nodeFlagsOf(options),
+    shorthands: shorthandProperties(options),
+  };
 }

@@ -3,6 +3,9 @@
  * cluster's nodes are generated from this table.
  */
 import type { Logger } from '../../common/base/logger.ts';
+import { internalTopicProperties } from '../../common/configs/internal-replication.ts';
+import { LENIENCIES } from '../../common/configs/leniencies.ts';
+import type { FixedProperty } from '../../common/configs/node-configs.ts';
 import type { TopicSpec } from '../../common/configs/topic-spec.ts';
 import type { User } from '../../common/security/setup/security-options.ts';
 import type { FaultRule } from '../../services/test-api/faults/types.ts';
@@ -63,6 +66,10 @@ interface OptionDetails {
   readonly preset?: string;
   /** A switch that this option turns on. */
   readonly implies?: string;
+  /** The broker configs for which the option is a shorthand. It overrules the remembered variables for them. */
+  readonly sets?: readonly string[];
+  /** The same for the flag with `--no-` in front. */
+  readonly negationSets?: readonly string[];
   /** True when a cluster persists the option, and passes it to each node's `ottla serve`. */
   readonly isForwardedToNodes?: true;
   /** With OTTLA_USE, an option that a test relies on is rejected. One that does not change its result is ignored with a warning. */
@@ -105,6 +112,7 @@ const TABLE = {
   }),
   replicationFactor: option('count', '--rf <n>', ['cluster', 'startCluster'], {
     help: 'Default replication factor (default: 3, or the number of brokers)',
+    sets: ['default.replication.factor', ...Object.keys(internalTopicProperties(1))],
     onExternalCluster: 'ignored',
   }),
   port: option('port', '--port <port>', ['serve', 'cluster', ...LIBRARY], {
@@ -145,11 +153,13 @@ const TABLE = {
   likeKafka: option('switch', '--like-kafka', ALL, {
     help: 'Behave like Apache Kafka where ottla is more lenient',
     negatedHelp: { serve: 'Turn off --like-kafka', cluster: 'Turn off --like-kafka', compose: 'Turn off --like-kafka' },
+    sets: Object.values(LENIENCIES).flatMap(({ properties = [] }) => properties),
     isForwardedToNodes: true,
   }),
 
   users: option('users', '--user <name[:password]>', ALL_BUT_COMPOSE, {
     help: 'Require SASL authentication and add this user; repeatable. Asks for a missing password (default: OTTLA_USERS=name:password,...)',
+    sets: ['sasl.mechanism.inter.broker.protocol', 'sasl.mechanism.controller.protocol'],
     onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
@@ -164,6 +174,7 @@ const TABLE = {
   tls: option('switch', '--tls', ALL_BUT_COMPOSE, {
     help: 'Require TLS, with a generated certificate that is kept with the data',
     negatedHelp: { serve: 'Turn off TLS', cluster: 'Turn off TLS' },
+    sets: ['ssl.keystore.type', 'ssl.keystore.location', 'ssl.truststore.type', 'ssl.truststore.location'],
     onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
@@ -174,6 +185,8 @@ const TABLE = {
       cluster: 'Turn off ACLs',
       compose: 'Start although the data had ACLs, and the file has no authorizer',
     },
+    sets: ['authorizer.class.name'],
+    negationSets: ['authorizer.class.name'],
     onExternalCluster: 'rejected',
     mayBeSecret: true,
   }),
@@ -279,6 +292,15 @@ export function optionsAcceptedBy(entryPoint: StartEntryPoint): [StartOptionName
 /** The flag without its value, such as `--port`. */
 export function flagOf({ flag }: StartOption): string {
   return flag.replace(/ .*/, '');
+}
+
+/** The broker configs that the given shorthands decide, without their values. */
+export function shorthandProperties(options: Readonly<Partial<Record<StartOptionName, unknown>>>): FixedProperty[] {
+  return START_OPTIONS.flatMap(([key, option]) => {
+    if (options[key] === undefined) return [];
+    const [names = [], prefix] = options[key] === false ? [option.negationSets, '--no-'] : [option.sets, '--'];
+    return names.map((name) => ({ name, origin: flagOf(option).replace('--', prefix) }));
+  });
 }
 
 /**

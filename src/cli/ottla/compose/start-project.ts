@@ -21,6 +21,7 @@ import { keepingUptime } from '../../../instances/uptime.ts';
 import { ClusterError, type ClusterSpec, isBroker } from '../../../local/cluster/layout.ts';
 import { withLauncherLock } from '../../../local/cluster/processes/launcher-lock.ts';
 import { waitForMetadata } from '../../../local/cluster/readiness.ts';
+import { variablesAfterUp } from '../../../local/cluster/spec/node-configs.ts';
 import { withFlags } from '../../../local/cluster/spec/plan.ts';
 import {
   type ComposePlan,
@@ -309,7 +310,7 @@ async function startOne(
   const { existing } = planned;
   const spec = { ...planned.spec, nodeFlags: withFlags(existing?.spec.nodeFlags, nodeFlagsOf(options)) };
   const textOf = (version: ClusterSpec): string =>
-    JSON.stringify({ ...version, nodeOrigins: undefined, variables: undefined });
+    JSON.stringify({ ...version, nodeOrigins: undefined, variables: undefined, hasUnknownVariables: undefined });
   const isNew = existing === undefined || textOf(existing.spec) !== textOf(spec);
   const running = existing?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
@@ -345,8 +346,8 @@ async function startOne(
     if (restarting.length === existing.spec.nodes.length) await existing.cluster.stop();
     else await Promise.all(restarting.map((id) => existing.cluster.stopNode(id)));
   }
-  // Like the compose file, the environment variables are reread when all nodes start.
-  const variables = running.length > restarting.length ? existing?.spec.variables : undefined;
+  const variables =
+    existing && variablesAfterUp(existing.spec, spec, context.io.env, running.length === restarting.length);
   const dropped = Object.keys(existing?.spec.variables ?? {}).filter(
     (name) => (variables?.[name] ?? context.io.env[name]) === undefined,
   );

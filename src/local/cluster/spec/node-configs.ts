@@ -1,17 +1,23 @@
 /** Collects the config sources of a node of a cluster or compose project. */
 import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { isBrokerProperty, withoutListenerPrefix } from '../../../common/configs/config-tables.ts';
-import type { Environment } from '../../../common/configs/env-variables.ts';
+import { type Environment, propertiesFromEnvironment } from '../../../common/configs/env-variables.ts';
 import { internalTopicProperties } from '../../../common/configs/internal-replication.ts';
 import { logDirPath, metaPropertiesIn } from '../../../common/configs/log-dirs.ts';
 import type { FixedProperty, NodeConfigs, SourcedProperty } from '../../../common/configs/node-configs.ts';
 import {
+  ADVERTISED_LISTENERS,
   isReadByBroker,
+  portsByListener,
   resolveNodeConfigs,
   sourcedProperties,
+  usedVariablesIn,
   variableProperties,
+  variableValues,
 } from '../../../common/configs/node-configs.ts';
 import { listOf } from '../../../common/configs/properties.ts';
+import { isRetention, isSameSetting } from '../../../common/configs/retention.ts';
 import type { ClusterSpec, NodeSpec } from '../layout.ts';
 import { PER_NODE_PROPERTIES } from './plan.ts';
 
@@ -33,6 +39,7 @@ export interface ClusterNodeInputs {
   readonly complete: Readonly<Record<string, string>>;
   readonly rememberedVariables: Environment;
   readonly shell: Environment;
+  readonly changed: readonly FixedProperty[];
 }
 
 export interface ClusterNodeConfigs extends NodeConfigs {
@@ -74,11 +81,24 @@ function movedDataProperties({ spec, node, shell, rememberedVariables }: Cluster
   ];
 }
 
+/** The cluster decides its listeners, so a variable may change only the host that a single node advertises. */
+function mayAdvertise({ spec, complete, rememberedVariables, shell }: ClusterNodeInputs): boolean {
+  const variables = propertiesFromEnvironment({ ...rememberedVariables, ...shell });
+  const bound = portsByListener(complete['listeners']);
+  const advertised = [...portsByListener(variables.get(ADVERTISED_LISTENERS))];
+  return (
+    spec.nodes.length === 1 &&
+    !variables.has('listeners') &&
+    advertised.every(([name, port]) => bound.get(name) === port)
+  );
+}
+
 /** The properties that follow from the ports, the directory and the security options of the cluster. */
 function optionsOf(inputs: ClusterNodeInputs, overrides: readonly FixedProperty[]): FixedProperty[] {
   const { plain, complete, isCompose } = inputs;
   const changed = Object.keys(complete).filter((name) => complete[name] !== plain[name]);
   const names = [...(isCompose ? COMPOSE_LAUNCHER_PROPERTIES : PER_NODE_PROPERTIES), ...changed];
+  if (!mayAdvertise(inputs)) names.push(ADVERTISED_LISTENERS);
   const originOf = (name: string) => overrides.findLast((each) => each.name === name)?.origin;
   return [
     ...names.map((name) => ({ name, value: complete[name], origin: originOf(name) })),
@@ -86,12 +106,19 @@ function optionsOf(inputs: ClusterNodeInputs, overrides: readonly FixedProperty[
   ];
 }
 
+/** For a release that remembered no variables, a script sets them at each start. So the last one may have had this retention. */
+function presumedVariables({ hasUnknownVariables }: ClusterSpec, shell: Environment): Environment {
+  return hasUnknownVariables ? usedVariablesIn(shell, isRetention) : {};
+}
+
 export function clusterNodeConfigs(inputs: ClusterNodeInputs): ClusterNodeConfigs {
-  const { plain, rememberedVariables, shell } = inputs;
+  const { spec, plain, rememberedVariables, shell, changed } = inputs;
   const overrides = overridesOf(inputs).map((each) => ({ ...each, value: plain[each.name] }));
   const resolved = resolveNodeConfigs({
     defaults: sourcedProperties(Object.entries(plain)),
-    rememberedVariables,
+    rememberedVariables: { ...presumedVariables(spec, shell), ...rememberedVariables },
+    rememberedBeatOverrides: true,
+    changed,
     shell,
     overrides,
     hasComposeFile: inputs.isCompose,
@@ -105,4 +132,28 @@ export function clusterNodeConfigs(inputs: ClusterNodeInputs): ClusterNodeConfig
     overruled: resolved.overruled.map((variable) => ({ ...variable, origin: variable.origin ?? launcher })),
     unknown: unused.filter(({ name }) => !isBrokerProperty(name)),
   };
+}
+
+/**
+ * The variables that a compose project remembers when `up` replaces its spec. The start of all nodes reads the shell again. Only a
+ * retention stays then, because it may have to beat the file, until the shell or the file changes it.
+ */
+export function variablesAfterUp(before: ClusterSpec, after: ClusterSpec, shell: Environment, isWholeStart: boolean) {
+  const isChangedInFile = (setting: string): boolean => {
+    const valuesOf = ({ overrides = {} }: NodeSpec) =>
+      Object.entries(overrides)
+        .filter(([name]) => isSameSetting(name, setting))
+        .sort();
+    return after.nodes.some((node) => {
+      const last = before.nodes.find(({ id }) => id === node.id);
+      return last !== undefined && !isDeepStrictEqual(valuesOf(last), valuesOf(node));
+    });
+  };
+  const kept = variableProperties({ ...presumedVariables(before, shell), ...before.variables }, true).filter(
+    ({ name, variable }) =>
+      isRetention(name)
+        ? !isChangedInFile(name) && (!isWholeStart || shell[variable.name] === variable.value)
+        : !isWholeStart,
+  );
+  return kept.length > 0 ? variableValues(kept.map(({ variable }) => variable)) : undefined;
 }

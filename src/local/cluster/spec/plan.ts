@@ -1,5 +1,6 @@
 import type { Random } from '../../../common/base/random.ts';
 import { randomUuid } from '../../../common/base/random.ts';
+import type { FixedProperty } from '../../../common/configs/node-configs.ts';
 import type { SecurityFlags } from '../../../common/security/setup/security-options.ts';
 import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
@@ -18,6 +19,8 @@ export interface ClusterPlan extends ContainerPlan {
   readonly replicationFactor?: number | undefined;
   /** The properties of every node. */
   readonly config?: Readonly<Record<string, string>>;
+  /** The properties that the other given options decide. */
+  readonly shorthands?: readonly FixedProperty[];
   /** The origin of these properties in messages, when it is not `--override`. */
   readonly configOrigin?: string | undefined;
   /** False disables the web UI; default true. */

@@ -190,3 +190,37 @@ test.for(KINDS.slice(2))('compose up names the variables of the last start that 
   expect(await succeeds(up, { KAFKA_NUM_PARTITIONS: '2' })).toMatch(/drops .*: KAFKA_LOG_RETENTION_MS\n/);
   expect(await brokerConfigs()).toMatchObject({ 'log.retention.ms': 'null', 'num.partitions': '2' });
 });
+
+test.for(KINDS.slice(1))(
+  'a $kind keeps the retention that a variable had in 0.7.0, until --unset',
+  async ({ create }) => {
+    const variables = { KAFKA_LOG_RETENTION_HOURS: '-1' };
+    const start = await create((source) => (source === 'override' ? [['log.retention.hours', '24']] : []));
+    await succeeds(start);
+    await user.run('stop', 'shop');
+    const path = join((await user.rows())[0]?.dataDir ?? '', 'cluster.json');
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), variables }));
+    await succeeds(start, variables);
+    const [, hint = ''] = /ottla (restart shop --unset .*)/.exec(await succeeds(['restart', 'shop'])) ?? [];
+    expect(await brokerConfigs()).toMatchObject({ 'log.retention.hours': '-1' });
+    await succeeds(hint.split(' '), variables);
+    expect(await brokerConfigs()).toMatchObject({ 'log.retention.hours': '24' });
+  },
+);
+
+test.for(KINDS.slice(1, 2))(
+  'the start of one node makes a $kind remember only a longer retention',
+  async ({ create }) => {
+    await succeeds(await create(() => []));
+    const variables = { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_LOG_RETENTION_BYTES: '5000', KAFKA_NUM_PARTITIONS: '2' };
+    expect(await succeeds('cluster restart 1 --name shop'.split(' '), variables)).toContain(
+      '--unset KAFKA_LOG_RETENTION_MS',
+    );
+    await succeeds(['restart', 'shop']);
+    expect(await brokerConfigs()).toMatchObject({
+      'log.retention.ms': '-1',
+      'log.retention.bytes': '-1',
+      'num.partitions': '1',
+    });
+  },
+);
