@@ -14,8 +14,6 @@ import { removeAbandonedScopes } from '../common/base/system/files/runtime-direc
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
-import type { Environment } from '../common/configs/env-variables.ts';
-import { usedVariablesIn } from '../common/configs/node-configs.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
 import { clustersOf, restrictToDirectory, withNamedNodes } from './instance.ts';
@@ -33,6 +31,7 @@ import {
 } from './instance-records.ts';
 import { type InstanceSelection, localInstances, nameOfDirectory } from './instances.ts';
 import { lacksVariables, variablesToStore } from './options/last-start.ts';
+import { legacyVariables } from './options/legacy-variables.ts';
 import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
 import { adoptNode, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 import { syncUptimes } from './uptime.ts';
@@ -145,14 +144,6 @@ export function unregisterDeadEphemeral(env: NodeJS.ProcessEnv): void {
 }
 
 /**
- * The environment variables of a running node of an earlier release, which did not record them. Only available on
- * Linux.
- */
-function variablesOf(nodes: readonly InstanceNode[]): Environment | undefined {
-  return nodes.map(({ pid }) => pid && environmentOf(pid)).find(Boolean) || undefined;
-}
-
-/**
  * Backfills the record of a broker of an earlier release, and returns true if it did. Current brokers write their own.
  */
 function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env: NodeJS.ProcessEnv): boolean {
@@ -160,7 +151,7 @@ function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env:
   if (!entry?.dataDir || entry.roles.length === 0 || entry.isStarting) return false;
   if (record === undefined)
     return !entry.isEphemeral && writeInstanceRecord({ name, directory, node: { ...entry, name } }, env);
-  const variables = lastStart && !lastStart.environment && variablesOf([node]);
+  const variables = lastStart && !lastStart.environment && node.pid && environmentOf(node.pid);
   if (!variables || lacksVariables(lastStart, variables)) return false;
   const environment = variablesToStore(variables, lastStart.hasSecrets);
   return writeInstanceRecord({ ...record, start: { ...lastStart, environment } }, env);
@@ -187,11 +178,9 @@ function syncCluster(
   );
   const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
   if (isMissing || kind === 'broker') return;
-  const legacyNodes = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
-  const variables = usedVariablesIn(variablesOf(legacyNodes) ?? {});
   // Earlier releases stored neither of these in cluster.json.
   const backfilled = {
-    ...(!stored?.variables && Object.keys(variables).length > 0 && { variables }),
+    ...(stored && legacyVariables(stored, nodes, former?.clusterOptions !== undefined)),
     ...(!stored?.name && kind === 'cluster' && name !== nameOfDirectory(layout.directory, env) && { name }),
   };
   const spec = stored && Object.keys(backfilled).length > 0 ? { ...stored, ...backfilled } : stored;

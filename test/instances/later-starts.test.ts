@@ -10,7 +10,7 @@ import type { ClusterSpec } from '../../src/local/cluster/layout.ts';
 import { variablesAfterUp } from '../../src/local/cluster/spec/node-configs.ts';
 import { clusterPlanOf } from '../../src/node/options/cluster-plan.ts';
 import { optionsAcceptedBy, START_OPTIONS, type StartOptions } from '../../src/node/options/table.ts';
-import { DataHome, write } from './data-home.ts';
+import { DataHome, remove, write } from './data-home.ts';
 
 type Values = Record<string, string>;
 
@@ -100,6 +100,19 @@ test('a variable does not yield if a third unit would then shorten the retention
   const variables = { KAFKA_LOG_RETENTION_MS: '3600000' };
   const { values } = brokerStart({ ...last, config: { 'log.retention.hours': '2' } }, variables);
   expect(values['log.retention.ms']).toBe('3600000');
+});
+
+test('a stopped cluster of 0.6.0 keeps the retention of the shell, and one of a later release that of --override', () => {
+  const home = new DataHome();
+  const hoursOf = ([name, hasRecord]: [string, boolean]) => {
+    const { directory, layout, spec, file } = home.addCluster(name, home.path(`ottla/clusters/${name}`));
+    layout.writeSpec({ ...spec, overrides: { 'log.retention.hours': '24' } });
+    if (!hasRecord) remove(file);
+    home.names();
+    const cluster = Cluster.open(directory, clusterEnvironment(home.context({ KAFKA_LOG_RETENTION_HOURS: '-1' })));
+    return resultOf(cluster.configsOf(cluster.node(1))).values['log.retention.hours'];
+  };
+  expect(Object.entries({ old: false, new: true }).map(hoursOf)).toEqual(['-1', '24']);
 });
 
 test('compose up keeps a retention until the shell or the file changes it', () => {
