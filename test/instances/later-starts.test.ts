@@ -10,6 +10,7 @@ import type { ClusterSpec } from '../../src/local/cluster/layout.ts';
 import { variablesAfterUp } from '../../src/local/cluster/spec/node-configs.ts';
 import { clusterPlanOf } from '../../src/node/options/cluster-plan.ts';
 import { optionsAcceptedBy, START_OPTIONS, type StartOptions } from '../../src/node/options/table.ts';
+import { freePort } from '../support/processes.ts';
 import { DataHome, remove, write } from './data-home.ts';
 
 type Values = Record<string, string>;
@@ -214,9 +215,16 @@ describe('advertised listeners', () => {
     expect(results.map(({ values }) => values[ADVERTISED])).toEqual(results.map(() => pair[ADVERTISED]));
   });
 
+  test('of a remembered variable yield to another port of a cluster', async () => {
+    const [variables, port] = [variablesFor({ [ADVERTISED]: 'PLAINTEXT://host:7001' }), await freePort()];
+    const { values } = await clusterStart({ variables }, { nodeCount: 1, options: { port } });
+    expect(values[ADVERTISED]).toBe(`PLAINTEXT://127.0.0.1:${port}`);
+  });
+
   test.for([
     [1, pair, false],
-    [1, { [ADVERTISED]: 'PLAINTEXT://host:9600' }, false],
+    [1, { [ADVERTISED]: 'PLAINTEXT://host:9600' }, true],
+    [1, { listeners: 'PLAINTEXT://:7001', [ADVERTISED]: 'PLAINTEXT://host:7001' }, false],
     [2, { [ADVERTISED]: 'PLAINTEXT://host:7001' }, false],
     [1, { [ADVERTISED]: 'PLAINTEXT://host:7001' }, true],
   ] as const)('of %d nodes with %j come from the variable: %s', async ([nodeCount, properties, applies]) => {

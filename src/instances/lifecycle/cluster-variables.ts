@@ -1,4 +1,10 @@
-import type { ConfigVariable } from '../../common/configs/node-configs.ts';
+import { safeLine } from '../../common/base/text/escape.ts';
+import {
+  ADVERTISED_LISTENERS,
+  type ConfigVariable,
+  type NodeConfigs,
+  portsByListener,
+} from '../../common/configs/node-configs.ts';
 import type { Cluster } from '../../local/cluster/cluster.ts';
 import type { LifecycleContext } from '../context.ts';
 import { variableNotices } from '../options/variable-notices.ts';
@@ -18,8 +24,19 @@ export function launchedVariables(cluster: Cluster) {
   };
 }
 
+/** The ports that a variable advertises, and on which the node does not listen. */
+function foreignPortsOf({ properties }: NodeConfigs): string[] {
+  const [bound, advertised] = ['listeners', ADVERTISED_LISTENERS].map((each) =>
+    properties.find(({ name }) => name === each),
+  );
+  const ports = [...portsByListener(bound?.value).values()];
+  return advertised?.variable
+    ? [...portsByListener(advertised.value).values()].filter((port) => !ports.includes(port))
+    : [];
+}
+
 /** Names the variables with which nodes have just started. */
-export function reportVariables(cluster: Cluster, { env, report }: LifecycleContext): void {
+export function reportVariables(cluster: Cluster, { env, report, warn }: LifecycleContext): void {
   const launched = launchedVariables(cluster);
   const name = launched.variables.length > 0 ? findInstanceIn(cluster.layout.directory, env)?.name : undefined;
   const isWhole = cluster.launchedConfigs.size === cluster.nodes.length;
@@ -28,4 +45,10 @@ export function reportVariables(cluster: Cluster, { env, report }: LifecycleCont
     !isWhole && cluster.spec.variables?.[each.name] === each.value ? { ...each, isRemembered: true } : each,
   );
   for (const notice of variableNotices({ ...launched, variables }, name, isWhole)) report(notice);
+  for (const port of [...cluster.launchedConfigs.values()].flatMap(foreignPortsOf))
+    warn(
+      safeLine(
+        `KAFKA_ADVERTISED_LISTENERS sends clients to port ${port}, so they reach the cluster only through a proxy there`,
+      ),
+    );
 }

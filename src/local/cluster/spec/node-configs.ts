@@ -9,7 +9,6 @@ import type { FixedProperty, NodeConfigs, SourcedProperty } from '../../../commo
 import {
   ADVERTISED_LISTENERS,
   isReadByBroker,
-  portsByListener,
   resolveNodeConfigs,
   sourcedProperties,
   usedVariablesIn,
@@ -81,16 +80,9 @@ function movedDataProperties({ spec, node, shell, rememberedVariables }: Cluster
   ];
 }
 
-/** The cluster decides its listeners, so a variable may change only the host that a single node advertises. */
-function mayAdvertise({ spec, complete, rememberedVariables, shell }: ClusterNodeInputs): boolean {
-  const variables = propertiesFromEnvironment({ ...rememberedVariables, ...shell });
-  const bound = portsByListener(complete['listeners']);
-  const advertised = [...portsByListener(variables.get(ADVERTISED_LISTENERS))];
-  return (
-    spec.nodes.length === 1 &&
-    !variables.has('listeners') &&
-    advertised.every(([name, port]) => bound.get(name) === port)
-  );
+/** The cluster overrules a variable's listeners, and all nodes would advertise one address. A single node may have a proxy. */
+function mayAdvertise({ spec, rememberedVariables, shell }: ClusterNodeInputs): boolean {
+  return spec.nodes.length === 1 && !propertiesFromEnvironment({ ...rememberedVariables, ...shell }).has('listeners');
 }
 
 /** The properties that follow from the ports, the directory and the security options of the cluster. */

@@ -224,3 +224,14 @@ test.for(KINDS.slice(1, 2))(
     });
   },
 );
+
+test('a cluster warns when a variable advertises a port that needs a proxy', async () => {
+  const port = await freePort();
+  const start = (advertised: number) =>
+    succeeds(`start shop --brokers 1 --port ${port}`.split(' '), {
+      KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://127.0.0.1:${advertised}`,
+    });
+  expect(await start(port)).not.toContain('proxy');
+  await user.run('stop', 'shop');
+  expect(await start(await freePort())).toContain('only through a proxy');
+});
