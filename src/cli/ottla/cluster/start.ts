@@ -19,6 +19,7 @@ import { integerInRange } from '../../framework/options/values.ts';
 import { printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
+import { printMovedTarget } from '../../instances/start-notices.ts';
 import { startOptions } from '../../instances/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
 import { interruptible } from './interruption.ts';
@@ -96,6 +97,7 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
     await killNodesWithLostData(instanceIn(context.directory, context.io.env), context.lifecycle);
     if (await isNodeResponsive(context.open(), id)) return eventResult(`node ${id} runs already`);
     await restartNode(context, id);
+    await printMovedTarget(context.io);
     return eventResult(`node ${id} started`);
   },
 });
@@ -108,6 +110,7 @@ export const restart = defineSubcommand<object, ReadyJson | EventJson>({
   async run(context, [node]) {
     if (node === undefined) {
       await restartInstance(instanceIn(context.directory, context.io.env), context.lifecycle);
+      await printMovedTarget(context.io);
       return printReady(context.open(), false, context.io);
     }
     await restartNode(context, parseNodeId(node));

@@ -3,6 +3,7 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { restartInstance, startInstance } from '../../../instances/lifecycle/start.ts';
 import { killNodesWithLostData, stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { printMovedTarget } from '../../instances/start-notices.ts';
 import { eventResult } from '../cluster/print.ts';
 import type { ComposeContext, ServiceNode } from './context.ts';
 import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
@@ -34,6 +35,7 @@ function defineStateCommand(
       if (instance?.isMissing && instance.isRunning) return eventResult(pastTense);
       const nodes = startedNodes(context, names);
       await change(nodes, context, names);
+      if (name.endsWith('start')) await printMovedTarget(context.io);
       return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${pastTense}`);
     },
   });

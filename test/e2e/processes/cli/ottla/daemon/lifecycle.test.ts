@@ -92,6 +92,9 @@ test('every start that moves the target says so, and no other', async () => {
     ['restart cluster', undefined],
     ['stop shop crm', undefined],
     ['restart shop', ['shop', 'cluster']],
+    ['stop app cluster', undefined],
+    ['compose start', ['app', 'shop']],
+    ['cluster restart', ['cluster', 'app']],
     ['profile use shop', undefined],
     ['start crm', undefined],
   ] as const)
