@@ -15,7 +15,10 @@ export function clusterCommand(directory: string, args: readonly string[], env: 
   if (directory === env[EXEC_DIRECTORY_VARIABLE]) return suggestedCommand('ottla cluster', args);
   const [, command] = WHOLE_CLUSTER.exec(args.join(' ')) ?? [];
   const instance =
-    command && localInstances(env).find((each) => isManagedCluster(each) && each.dataDirs[0] === directory);
+    command &&
+    localInstances(env, { directories: [directory] }).find(
+      (each) => isManagedCluster(each) && each.dataDirs[0] === directory,
+    );
   if (instance) return suggestedCommand('ottla', [command, instance.name]);
   const isDefault = directory === defaultDirectory('cluster', env);
   // A command without a name is ambiguous while another instance is selected.

@@ -110,7 +110,7 @@ export function directoryOfCluster(
 ): string {
   const explicitDir = dataDir && resolve(cwd, dataDir);
   if (explicitDir) relocateInstance(name, explicitDir, env);
-  const instances = withNamedNodes(localInstances(env));
+  const instances = withNamedNodes(localInstances(env, { names: [name], directories: [explicitDir] }));
   const existing = instances.find((instance) => instance.name === name && isManagedCluster(instance));
   if (existing === undefined) checkNewName(name, 'cluster', instances, explicitDir !== undefined, env);
   if (explicitDir) checkDirectory(name, canonicalDirectory(explicitDir, env), instances, env);

@@ -1,4 +1,5 @@
 /** Port conflicts between local nodes. Every start command reports the owner of a port in the same way. */
+
 import { safeLine } from '../common/base/text/escape.ts';
 import { hintText } from '../common/base/text/hint.ts';
 import { PortError } from '../local/cluster/layout.ts';
@@ -7,7 +8,8 @@ import { clusterCommand } from './cluster-command.ts';
 import { InstanceError, rejectionError } from './error.ts';
 import type { InstanceNode, LocalInstance } from './instance.ts';
 import { instanceLabel, isAlive, withNamedNodes } from './instance.ts';
-import { localInstances } from './instances.ts';
+import { localInstances, RUNNING } from './instances.ts';
+import { type RecordSummary, recordSummaries } from './record-index.ts';
 import { startedNodes } from './running-nodes.ts';
 
 function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): string {
@@ -30,7 +32,9 @@ export function portInUseError(
   env: NodeJS.ProcessEnv,
 ): InstanceError | undefined {
   const listensOnPort = (node: InstanceNode): boolean => isAlive(node) && node.ports.includes(port);
-  const [instance, member] = withNamedNodes(localInstances(env)).filter(({ nodes }) => nodes.some(listensOnPort));
+  const [instance, member] = withNamedNodes(localInstances(env, RUNNING)).filter(({ nodes }) =>
+    nodes.some(listensOnPort),
+  );
   const node = instance?.nodes.find(listensOnPort);
   if (instance === undefined || node === undefined) return undefined;
   const owner = `${instanceLabel(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${instanceLabel(instance)}` : ''}`;
@@ -57,7 +61,10 @@ export function rethrowWithPortOwner(error: unknown, hasFixedPorts: boolean, env
 
 /** The stopped nodes of running clusters. Nodes with their own KRaft files are separate instances that share a quorum. */
 function reservingNodes(env: NodeJS.ProcessEnv): { instance: LocalInstance; node: InstanceNode }[] {
-  const all = localInstances(env).flatMap((instance) => instance.nodes.map((node) => ({ instance, node })));
+  const running = startedNodes(env);
+  const where = ({ clusterId, nodeId }: RecordSummary): boolean =>
+    running.some((node) => node.clusterId === clusterId && node.nodeId !== nodeId);
+  const all = localInstances(env, { where }).flatMap((instance) => instance.nodes.map((node) => ({ instance, node })));
   const serving = all.filter(({ node }) => isAlive(node) && !node.isMissing && !isZooKeeperNode(node.entry));
   const sharesQuorum = (a: InstanceNode, b: InstanceNode): boolean =>
     a.id !== b.id && a.entry?.quorum?.some((key) => b.entry?.quorum?.includes(key)) === true;
@@ -107,6 +114,11 @@ export function nodeStartCommand(
 }
 
 /** The ports of all other instances, also of stopped ones. */
-export function portsOfOtherInstances(name: string, env: NodeJS.ProcessEnv): number[] {
-  return localInstances(env).flatMap((each) => (each.name === name ? [] : each.nodes.flatMap(({ ports }) => ports)));
+export function portsOfOtherInstances(name: string, env: NodeJS.ProcessEnv): Set<number> {
+  // The record of a cluster that an earlier release wrote may lack its ports.
+  const listed = localInstances(env, { names: [name], where: ({ ports }) => ports.length === 0 });
+  const directories = new Set(listed.flatMap(({ nodes }) => nodes.map(({ directory }) => directory)));
+  const unlisted = recordSummaries(env).filter((each) => each.name !== name && !directories.has(each.directory));
+  const nodes = listed.flatMap((each) => (each.name === name ? [] : each.nodes));
+  return new Set([...nodes, ...unlisted].flatMap(({ ports }) => ports));
 }

@@ -1,4 +1,5 @@
 /** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
+
 import type { ControllerCount } from '../../client/environment.ts';
 import { connectsToLoopback } from '../../common/base/hosts.ts';
 import { hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
@@ -7,6 +8,7 @@ import type { InstanceNode, LocalInstance } from '../../instances/instance.ts';
 import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, restrictToDirectory } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { nodeStartCommand } from '../../instances/ports.ts';
+import { FEW_RECORDS } from '../../instances/record-index.ts';
 import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { countControllers } from '../../local/cluster/faults/unavailable-nodes.ts';
 import { securityOptionsHint, startCommandFor } from '../targeting/local-broker.ts';
@@ -111,7 +113,10 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
   const startHint = hintText`Start one${reminder === undefined ? '' : ` (${reminder})`} with: [[${startCommandFor(endpoint.port)}]]`;
   const hadPort = ({ kind, isRunning, bootstrapServers }: LocalInstance): boolean =>
     kind === 'broker' && !isRunning && bootstrapServers?.endsWith(`:${endpoint.port}`) === true;
-  const instances = localInstances(env);
+  const instances = localInstances(env, {
+    where: ({ kind, ports }) => kind === 'broker' && ports.includes(endpoint.port),
+    limit: FEW_RECORDS,
+  });
   const broker = instances.find(hadPort);
   const restartHint = broker && hintText`start your stopped broker with: [[${broker.startCommand}]]`;
   const withRunning = (hint: Message | undefined): Message =>

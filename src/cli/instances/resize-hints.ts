@@ -2,6 +2,7 @@
  * Hints for changing the number of local brokers. Each has a command that can be pasted, and says what happens to the
  * existing topics.
  */
+
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { attempt } from '../../common/base/errors.ts';
@@ -10,8 +11,10 @@ import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
 import { listDirectory } from '../../instances/instance-records.ts';
-import { localInstances } from '../../instances/instances.ts';
-import { profileNames } from '../../instances/profile-directory.ts';
+import { localInstances, RUNNING } from '../../instances/instances.ts';
+import { portOfAddress } from '../../instances/nodes.ts';
+import { profileNames, selectedProfile } from '../../instances/profile-directory.ts';
+import { FEW_RECORDS } from '../../instances/record-index.ts';
 import { syncInstances } from '../../instances/registry.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -107,7 +110,9 @@ export function checkBrokerCount(directory: string, requested: number | undefine
 
 /** The hint for a replication factor that a cluster is too small for; undefined unless the cluster is a local one. */
 export function moreBrokersHint(clusterId: string | null, factor: number, env: NodeJS.ProcessEnv): Message | undefined {
-  const matching = localInstances(env).filter((instance) => instance.isRunning && instance.clusterId === clusterId);
+  const matching = localInstances(env, RUNNING).filter(
+    (instance) => instance.isRunning && instance.clusterId === clusterId,
+  );
   const [instance] = matching;
   if (instance === undefined || matching.length > 1 || factor > 100) return undefined;
   if (brokerCountOf(instance) >= factor)
@@ -128,11 +133,16 @@ function hasTopics({ nodes }: LocalInstance): boolean {
 export function previousTopicsHint(
   isCurrent: (instance: LocalInstance) => boolean,
   env: NodeJS.ProcessEnv,
-  all = localInstances(env),
 ): Message | undefined {
-  const current = all.find((instance) => instance.isRunning && isCurrent(instance));
+  const current = localInstances(env, RUNNING).find((instance) => instance.isRunning && isCurrent(instance));
   if (current?.bootstrapServers === undefined) return undefined;
   const addresses = current.bootstrapServers;
+  const ports = addresses.split(',').map(portOfAddress);
+  const all = localInstances(env, {
+    names: [attempt(() => selectedProfile(env))],
+    where: (summary) => summary.ports.some((port) => ports.includes(port)),
+    limit: FEW_RECORDS,
+  });
   const previous = all.find(
     (other) =>
       !other.isRunning &&
@@ -152,11 +162,10 @@ export function previousTopicsHint(
  * After a start, prints hints if a stopped instance at the same address has topics, and which instance commands use.
  */
 export async function printStartHints(name: string, isFresh: boolean, io: CommandContext): Promise<void> {
-  const all = localInstances(io.env);
+  const all = localInstances(io.env, { names: [name, attempt(() => selectedProfile(io.env))] });
   const started = all.find((instance) => instance.name === name);
   if (started === undefined) return;
-  const previous =
-    isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
+  const previous = isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env) : undefined;
   for (const line of [previous, await otherTargetHint(started, all, io)])
     if (line !== undefined) io.stderr.write(hintText`${line}\n`);
   await printMovedTarget(io);

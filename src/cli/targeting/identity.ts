@@ -1,5 +1,6 @@
 /** Binds a command to one cluster, and the credentials of a local instance to its running nodes. */
-import { resolve } from 'node:path';
+
+import { dirname, resolve } from 'node:path';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
 import { ClusterGuard, type GuardOptions } from '../../client/connections/cluster-guard.ts';
 import { ReachabilityTracker } from '../../client/connections/reachability-tracker.ts';
@@ -7,7 +8,8 @@ import { realDirectory } from '../../common/base/system/files/real-directory.ts'
 import { safeLine } from '../../common/base/text/escape.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { isAlive, withNamedNodes } from '../../instances/instance.ts';
-import { localInstances } from '../../instances/instances.ts';
+import { localInstances, RUNNING } from '../../instances/instances.ts';
+import { FEW_RECORDS, recordSummaries } from '../../instances/record-index.ts';
 import { type RunningNode, startedNodes } from '../../instances/running-nodes.ts';
 import type { Target } from '../framework/target-state.ts';
 import { warn } from '../framework/warnings.ts';
@@ -26,22 +28,23 @@ export function portsOf({ bootstrapServers, addresses = [], ports = [] }: Runnin
   return [...ports, ...portsIn([bootstrapServers, ...addresses])];
 }
 
-/** The instances of a cluster. KRaft nodes that were started one by one are several. */
-export function instancesOf(clusterId: string | undefined, env: Env): LocalInstance[] {
-  return localInstances(env).filter(({ nodes }) => nodes.some((node) => node.clusterId === clusterId));
+/** An instance of a cluster. KRaft nodes that were started one by one are several. */
+export function findInstanceOf(clusterId: string | undefined, env: Env): LocalInstance | undefined {
+  const instances = localInstances(env, { where: (summary) => summary.clusterId === clusterId, limit: FEW_RECORDS });
+  return instances.find(({ nodes }) => nodes.some((node) => node.clusterId === clusterId));
 }
 
-/** The ports of a local cluster's nodes, whether they run or not. */
-export function localPortsOf(clusterId: string, env: Env): { port: number; isRunning: boolean }[] {
-  const nodes = localInstances(env).flatMap((instance) =>
-    instance.nodes.filter((node) => node.clusterId === clusterId),
-  );
-  return nodes.flatMap((node) => node.ports.map((port) => ({ port, isRunning: isAlive(node) })));
+/** The ports of a local cluster's running nodes, and with `includesStopped` also those of its other nodes. */
+export function localPortsOf(clusterId: string, includesStopped: boolean, env: Env): number[] {
+  const nodes = localInstances(env, RUNNING).flatMap((instance) => instance.nodes);
+  const listed = nodes.filter((node) => includesStopped || isAlive(node));
+  const all = [...listed, ...(includesStopped ? recordSummaries(env) : [])];
+  return [...new Set(all.flatMap((each) => (each.clusterId === clusterId ? each.ports : [])))];
 }
 
 /** The addresses of a local target without those of its stopped brokers, about which a client would warn. */
 export function runningAddresses({ bootstrapServers, guard }: Target, env: Env): string {
-  const ports = localPortsOf(guard.clusterId ?? '', env).flatMap(({ port, isRunning }) => (isRunning ? port : []));
+  const ports = localPortsOf(guard.clusterId ?? '', false, env);
   const running = bootstrapServers.split(',').filter((address) => ports.includes(parseHostPort(address)?.port ?? 0));
   return running.join() || bootstrapServers;
 }
@@ -63,11 +66,11 @@ function unrelatedOwnerFinder(
     const runningPorts = nodes.filter((node) => node.clusterId === clusterId).flatMap(portsOf);
     for (const each of runningPorts) clusterPorts.add(each);
     if (runningPorts.includes(port)) return undefined;
-    const known = localPortsOf(clusterId, env).filter((each) => each.port === port);
-    if (known.some(({ isRunning }) => isRunning)) return undefined;
+    if (localPortsOf(clusterId, false, env).includes(port)) return undefined;
+    const isKnown = clusterPorts.has(port) || localPortsOf(clusterId, true, env).includes(port);
     const holder = nodes.find((node) => portsOf(node).includes(port));
     // A node may advertise the port of a proxy, about which the registry knows nothing.
-    return holder ?? (!allowsUnregistered && (known.length > 0 || clusterPorts.has(port)) ? {} : undefined);
+    return holder ?? (!allowsUnregistered && isKnown ? {} : undefined);
   };
 }
 
@@ -78,7 +81,7 @@ function instanceOfFile(
 ): LocalInstance | undefined {
   if (commandConfig === undefined) return undefined;
   const path = realDirectory(resolve(io.cwd, commandConfig));
-  return withNamedNodes(localInstances(io.env)).find(
+  return withNamedNodes(localInstances(io.env, { directories: [dirname(path)] })).find(
     (instance) =>
       instance.commandConfig !== undefined &&
       realDirectory(instance.commandConfig) === path &&
@@ -117,7 +120,7 @@ export function guardOf(target: Omit<Target, 'guard'>, io: TargetContext): Clust
       clusterId === undefined ? undefined : unrelatedOwnerFinder(clusterId, bootstrapServers, allowsUnregistered, env),
     nameOf(id) {
       if (id === guard.clusterId && profile !== undefined) return targetName;
-      const [instance] = instancesOf(id, env);
+      const instance = findInstanceOf(id, env);
       return instance === undefined ? (id === guard.clusterId ? targetName : undefined) : describeInstance(instance);
     },
     onIdentified(id) {

@@ -67,7 +67,9 @@ export function unknownProfile(name: string, names: readonly string[]): { messag
  * @param origin the option, variable or command that gave the name
  */
 export function namedCluster(name: string, origin: string, io: ProcessContext, withCredentials = true): NamedCluster {
-  const instance = withNamedNodes(localInstances(io.env)).find((candidate) => candidate.name === name);
+  const instance = withNamedNodes(localInstances(io.env, { names: [name] })).find(
+    (candidate) => candidate.name === name,
+  );
   if (!profileNames(io.env).includes(name)) {
     if (instance !== undefined)
       return localCluster(withCredentials ? instance : { ...instance, commandConfig: undefined }, io);

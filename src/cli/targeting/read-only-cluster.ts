@@ -19,7 +19,7 @@ import { toKafkaSettings } from '../../common/security/client-settings/kafka-set
 import { EXEC_CLUSTER_VARIABLE, startedNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import type { ReadOnlyProfile, Target } from '../framework/target-state.ts';
-import { instancesOf, localPortsOf, portsOf } from './identity.ts';
+import { findInstanceOf, localPortsOf, portsOf } from './identity.ts';
 import { canonicalAddresses, sharesAddress } from './local-default.ts';
 import { namedCluster } from './named-cluster.ts';
 import { saveClusterId } from './profile-file.ts';
@@ -79,7 +79,7 @@ function addressesOf(response: ClusterIdentity, { env }: CommandContext): string
   const { clusterId } = response;
   if (clusterId === undefined) return advertisedBy(response);
   const running = startedNodes(env).filter((node) => node.clusterId === clusterId);
-  const ports = [...running.flatMap(portsOf), ...localPortsOf(clusterId, env).map(({ port }) => port)];
+  const ports = [...running.flatMap(portsOf), ...localPortsOf(clusterId, true, env)];
   return [advertisedBy(response), ...ports.map((port) => `localhost:${port}`)].join();
 }
 
@@ -101,7 +101,7 @@ async function readOnlyHintFor(
   const sameClusterHint = hintText`${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
   if (hasId && clusterId === savedId) return sameClusterHint;
   if (hasId && clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;
-  const isInstance = hasId && instancesOf(clusterId, io.env).length > 0;
+  const isInstance = hasId && findInstanceOf(clusterId, io.env) !== undefined;
   // A tunnel also has a local port, but its brokers advertise other hosts.
   const isLocal = isInstance || isOnThisMachine(advertisedBy(response));
   if (bootstrapServers === undefined) {

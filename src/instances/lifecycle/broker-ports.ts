@@ -23,7 +23,7 @@ async function firstPortOf(name: string, { env }: LifecycleContext): Promise<num
   const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);
   for (let i = 0; i < NAMED_PORTS.count; i++) {
     const port = NAMED_PORTS.first + ((offset + i) % NAMED_PORTS.count);
-    if (!taken.includes(port) && (await isPortFree(port))) return port;
+    if (!taken.has(port) && (await isPortFree(port))) return port;
   }
   return 0;
 }

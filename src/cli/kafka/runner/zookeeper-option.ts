@@ -4,11 +4,12 @@
  */
 
 import { hintText } from '../../../common/base/text/hint.ts';
-import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
+import { isClassicClusterId, isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import type { ServerAddress } from '../../../instances/node-addresses.ts';
 import { addressOf, parseZooKeeperConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
+import type { RecordSummary } from '../../../instances/record-index.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { portsOf } from '../../targeting/identity.ts';
 import { hasLocalBroker, LOCAL_BROKER } from '../../targeting/local-broker.ts';
@@ -61,7 +62,9 @@ function composeCandidates(project: LocalInstance): ZooKeeperCandidate[] {
 }
 
 export function localZooKeeperCandidates({ env }: CommandContext): ZooKeeperCandidate[] {
-  return localInstances(env).flatMap((instance) => {
+  const where = ({ kind, clusterId, mayUseZooKeeper }: RecordSummary): boolean =>
+    kind === 'compose' || mayUseZooKeeper === true || isClassicClusterId(clusterId);
+  return localInstances(env, { where }).flatMap((instance) => {
     if (instance.kind === 'compose') return composeCandidates(instance);
     const nodes = instance.nodes.flatMap((instanceNode) =>
       instanceNode.entry ? { node: instanceNode.entry, isRunning: isAlive(instanceNode) } : [],

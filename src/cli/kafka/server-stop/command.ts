@@ -8,6 +8,7 @@ import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
 import { findInstanceRecord } from '../../../instances/instance-records.ts';
+import { RUNNING } from '../../../instances/instances.ts';
 import { verifiedNode } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
@@ -137,7 +138,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
     io.stdout.write('No kafka server to stop\n');
     return 1;
   }
-  const instances = syncInstances(io.env);
+  const instances = syncInstances(io.env, RUNNING);
   const listener = showStopProgress(io);
   const stopped = await Promise.all(nodes.map((node) => stop(node, io, listener)));
   const pids = nodes.filter((_, i) => !stopped[i]).map(({ pid }) => pid);

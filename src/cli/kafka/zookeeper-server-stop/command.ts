@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { isAlive } from '../../../instances/instance.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { localInstances, RUNNING } from '../../../instances/instances.ts';
 import { terminateNode } from '../../../instances/lifecycle/stop.ts';
 import { isInExecScope } from '../../../local/compose/exec-scope.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -40,7 +40,7 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
       'Name a zookeeper.properties, or nothing to stop all.',
     );
   const files = args.map((arg) => realDirectory(resolve(io.cwd, arg)));
-  const controllers = localInstances(io.env)
+  const controllers = localInstances(io.env, RUNNING)
     .flatMap(({ nodes }) => nodes.filter(isAlive))
     .filter(({ entry }) => isInExecScope(entry?.dataDir, io.env))
     .filter(({ entry }) => isZooKeeperNode(entry) && (files.length === 0 || files.includes(entry?.configFile ?? '')));

@@ -5,7 +5,7 @@ import { ignoreKafkaError, resultOf } from '../../../client/results.ts';
 import { connectsToLoopback, hostAndPort } from '../../../common/base/hosts.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { localInstances, RUNNING } from '../../../instances/instances.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import { warn } from '../../framework/warnings.ts';
 import { type NodeRow, nodeTable } from '../../terminal/node-table.ts';
@@ -68,7 +68,7 @@ async function localRows(
   rows: readonly NodeRow[],
 ): Promise<NodeRow[] | undefined> {
   const ports = [...metadata.brokers.values()].flatMap(({ host, port }) => (connectsToLoopback(host) ? port : []));
-  const instance = localInstances(io.env).find(
+  const instance = localInstances(io.env, RUNNING).find(
     ({ clusterId, isRunning, nodes }) =>
       isRunning &&
       clusterId === metadata.clusterId &&

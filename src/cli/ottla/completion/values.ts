@@ -103,7 +103,8 @@ async function subjects({ precedingWords, io }: CompletionContext): Promise<stri
 function clusterNodes({ io, precedingWords }: CompletionContext): string[] {
   const name = precedingWords.includes('--name') ? precedingWords[precedingWords.indexOf('--name') + 1] : undefined;
   const directory =
-    localInstances(io.env).find((instance) => instance.name === name)?.directory ?? defaultDirectory('cluster', io.env);
+    localInstances(io.env, { names: [name] }).find((instance) => instance.name === name)?.directory ??
+    defaultDirectory('cluster', io.env);
   if (directory === undefined) return [];
   const layout = new ClusterLayout(directory, nodeFileSystem);
   return layout.exists() ? layout.readSpec().nodes.map(({ id }) => String(id)) : [];

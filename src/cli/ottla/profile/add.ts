@@ -79,7 +79,11 @@ function checkName(name: string, io: CommandContext): void {
   const rule = 'Use up to 64 letters, digits, dots, dashes and underscores, with a letter or a digit first.';
   if (!PROFILE_NAME.test(name)) throw usageError(`${JSON.stringify(name)} cannot be the name of a profile`, rule);
   const hint = 'It works with --profile already. Choose another name.';
-  if (withNamedNodes(localInstances(io.env)).some((instance) => instance.name === name && !isStaleInstance(instance)))
+  if (
+    withNamedNodes(localInstances(io.env, { names: [name] })).some(
+      (instance) => instance.name === name && !isStaleInstance(instance),
+    )
+  )
     throw new CommandError('ALREADY_EXISTS', `${name} is a local instance`, { hint });
 }
 
