@@ -68,6 +68,8 @@ interface Start extends Pick<BrokerPlan, 'options' | 'context'> {
 interface Location {
   readonly directory: string | undefined;
   readonly port: number | undefined;
+  /** The brokers that may be there. */
+  readonly brokers: readonly LocalInstance[];
 }
 
 const directoryOf = (path: string | undefined, { env }: LifecycleContext): string | undefined =>
@@ -76,13 +78,18 @@ const directoryOf = (path: string | undefined, { env }: LifecycleContext): strin
 const listenerPorts = (configs: BrokerConfigs): (number | undefined)[] =>
   listOf(propertyValues(configs).get('listeners')).map(portOfAddress);
 
+/** The instances that run, or have this name or directory. */
+function readInstances(name: string | undefined, directory: string | undefined, { env }: LifecycleContext) {
+  const instances = withNamedNodes(syncInstances(env, { names: [name], directories: [directory] }));
+  return { instances, brokers: instances.filter(({ kind }) => kind === 'broker') };
+}
+
 /** Reads the instances. A named broker whose data was moved to `--data-dir` is found there. */
 function readRequest(cliOptions: ServeOptions, context: LifecycleContext): Request {
   const { name } = cliOptions;
   const dataDir = cliOptions.dataDir === undefined ? undefined : resolve(context.cwd, cliOptions.dataDir);
   if (name !== undefined && dataDir !== undefined) relocateInstance(name, dataDir, context.env);
-  const instances = withNamedNodes(syncInstances(context.env));
-  const brokers = instances.filter(({ kind }) => kind === 'broker');
+  const { instances, brokers } = readInstances(name, dataDir, context);
   const options = dataDir === undefined ? cliOptions : { ...cliOptions, dataDir };
   return { options, context, instances, brokers, namesake: brokers.find((broker) => broker.name === name) };
 }
@@ -134,15 +141,17 @@ function completeOptions(request: Request, continued: LocalInstance | undefined)
 }
 
 /** Throws InstanceError for a directory that belongs to another instance. */
-function checkedLocation({ instances, brokers }: Request, { options, context, configs }: Start): Location {
+function checkedLocation(request: Request, { options, context, configs }: Start): Location {
   const directory = options.ephemeral ? undefined : directoryOf(firstDataDir(configs, context), context);
+  const isRead = directory === undefined || directory === request.options.dataDir;
+  const { instances, brokers } = isRead ? request : readInstances(options.name, directory, context);
   checkDirectoryKind(directory, 'broker', instances);
   if (options.name !== undefined) checkDirectory(options.name, directory, brokers, context.env);
   const isKnownByPort = options.name === undefined && !directory;
-  return { directory, port: isKnownByPort ? listenerPorts(configs)[0] : undefined };
+  return { directory, port: isKnownByPort ? listenerPorts(configs)[0] : undefined, brokers };
 }
 
-function brokerAt({ directory, port }: Location, { brokers }: Request): LocalInstance | undefined {
+function brokerAt({ directory, port, brokers }: Location): LocalInstance | undefined {
   if (!port) return brokers.find((broker) => broker.directory === directory);
   return brokers.find((broker) => isEphemeral(broker) && portOfAddress(broker.bootstrapServers) === port);
 }
@@ -183,7 +192,7 @@ export function planBroker(cliOptions: ServeOptions, callerContext: LifecycleCon
   const continued = continuedBroker(request);
   const start = completeOptions(request, continued);
   const location = checkedLocation(request, start);
-  const existing = continued ?? brokerAt(location, request);
+  const existing = continued ?? brokerAt(location);
   const name = cliOptions.name ?? existing?.name ?? generatedName(location, callerContext);
   const { options, context, configs } = start;
   return {

@@ -13,7 +13,9 @@ import { brokerConfigs } from '../options/broker-configs.ts';
  * that ottla lacks.
  */
 export async function rebalanceClassicLeaders(directory: string, context: LifecycleContext): Promise<void> {
-  const { nodes = [] } = localInstances(context.env).find((instance) => instance.directory === directory) ?? {};
+  const { nodes = [] } =
+    localInstances(context.env, { directories: [directory] }).find((instance) => instance.directory === directory) ??
+    {};
   const brokers = nodes.filter(({ address }) => address);
   const isOff = ({ lastStart }: InstanceNode): boolean => {
     const shell = { cwd: context.cwd, env: { ...withoutConfigVariables(context.env), ...lastStart?.environment } };

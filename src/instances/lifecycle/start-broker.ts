@@ -139,7 +139,9 @@ export async function launchUnlessRunning<T>(
 }
 
 function waitingText({ name, node, context }: BrokerPlan): Message {
-  const peers = localInstances(context.env).flatMap(({ nodes }) => nodes);
+  const peers = localInstances(context.env, { where: ({ clusterId }) => clusterId === node?.clusterId }).flatMap(
+    ({ nodes }) => nodes,
+  );
   const stopped = peers.filter(
     (peer) =>
       peer.clusterId === node?.clusterId && peer.roles.includes('controller') && !isAlive(peer) && peer.name !== name,

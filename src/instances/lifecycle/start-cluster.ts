@@ -78,11 +78,10 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
 
 /** A new named cluster gets its last ports or the default ones, unless another process or instance has one of them. */
 async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
-  const last = localInstances(env).find((each) => each.name === name);
+  const last = localInstances(env, { names: [name] }).find((each) => each.name === name);
   const first = portOfAddress(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
   const taken = portsOfOtherInstances(name, env);
-  for (let port = first; port < first + brokers; port++)
-    if (taken.includes(port) || !(await isPortFree(port))) return 0;
+  for (let port = first; port < first + brokers; port++) if (taken.has(port) || !(await isPortFree(port))) return 0;
   return first;
 }
 
@@ -187,7 +186,7 @@ async function findOrCreate(
   const existing = findInstanceIn(directory, env);
   const found = Cluster.find(directory, environment);
   const realDir = existing?.directory ?? realDirectory(directory);
-  const all = found ? [] : localInstances(env);
+  const all = found ? [] : localInstances(env, { names: [name], directories: [realDir] });
   checkDirectoryKind(realDir, 'cluster', all);
   const former = existing ?? all.find((each) => each.name === name && isStaleInstance(each));
   if (former && options.dataDir === undefined) checkParentExists(former, context);

@@ -87,7 +87,7 @@ function runOrRollBack(
     const current =
       starts.length > 1 &&
       !instance.isRunning &&
-      localInstances(context.env).find(({ name }) => name === instance.name);
+      localInstances(context.env, { names: [instance.name] }).find(({ name }) => name === instance.name);
     if (current) await stopInstance(current, context);
     throw error;
   });
@@ -104,7 +104,7 @@ export async function startInstance(
 
 /** A node can only start with the metadata log of its cluster, which a running controller may have lost unnoticed. */
 function checkControllers(instance: LocalInstance, { env }: LifecycleContext): void {
-  const controllers = localInstances(env)
+  const controllers = localInstances(env, { where: ({ clusterId }) => clusterId === instance.clusterId })
     .flatMap(({ nodes }) => nodes)
     .filter(({ clusterId, roles }) => clusterId === instance.clusterId && roles.includes('controller'));
   const [first] = controllers;

@@ -1,7 +1,7 @@
 import { realDirectory } from '../../../common/base/system/files/real-directory.ts';
 import { CONTAINER_HOST } from '../../../common/configs/container-listener.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { localInstances, RUNNING } from '../../../instances/instances.ts';
 import { reportVariables } from '../../../instances/lifecycle/cluster-variables.ts';
 import { Cluster } from '../../../local/cluster/cluster.ts';
 import { DEFAULT_BROKERS } from '../../../local/cluster/spec/plan.ts';
@@ -21,7 +21,7 @@ export const addBroker = defineSubcommand({
   ],
   examples: { 'ottla cluster add-broker': 'Add a broker on the next port' },
   async run({ io, directory, environment, lifecycle, open }, _args, { port }: { readonly port?: number }) {
-    const [broker, ...others] = localInstances(io.env).filter(({ isRunning }) => isRunning);
+    const [broker, ...others] = localInstances(io.env, RUNNING).filter(({ isRunning }) => isRunning);
     if (
       broker?.kind === 'broker' &&
       others.length === 0 &&
@@ -50,7 +50,9 @@ export const removeBroker = defineSubcommand({
   writes: true,
   allowsExecCluster: false,
   async run({ io, directory, open }, [node]) {
-    const instance = localInstances(io.env).find((known) => known.directory === realDirectory(directory));
+    const instance = localInstances(io.env, { directories: [directory] }).find(
+      (known) => known.directory === realDirectory(directory),
+    );
     if (instance?.kind === 'cluster' && open().node(parseNodeId(node)).roles.includes('controller')) {
       const hint = open().nodes.length > 1 ? replacementHint(instance, 1, io.env) : undefined;
       throw new CommandError('INSTANCE_ERROR', `node ${parseNodeId(node)} is a controller and cannot be removed`, {

@@ -68,13 +68,14 @@ export function defineSubcommand<Options = object, Json = never>(
       const environment = clusterEnvironment(lifecycle);
       // Syncing before the command restores a lost cluster.json; syncing afterwards records changes. A start does both
       // itself.
-      if (effect !== 'create') syncInstances(io.env);
+      const sync = () => syncInstances(io.env, { directories: [selected.directory] });
+      if (effect !== 'create') sync();
       const open = (): Cluster => Cluster.open(selected.directory, environment);
       const allArgs = lacksNode ? [await promptForNode(open(), declaration.name)] : args;
       return declaration
         .run({ ...selected, io, environment, lifecycle, open }, allArgs, options)
         .catch((error: unknown) => rethrowWithPortOwner(error, allowsExecCluster, io.env))
-        .finally(() => effect === 'change' && syncInstances(io.env));
+        .finally(() => effect === 'change' && sync());
     },
   };
 }

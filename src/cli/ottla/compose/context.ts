@@ -4,7 +4,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import type { LifecycleContext } from '../../../instances/context.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { type InstanceSelection, localInstances } from '../../../instances/instances.ts';
 import { instanceIn } from '../../../instances/registry.ts';
 import type { ClusterEnvironment } from '../../../local/cluster/cluster.ts';
 import { portsOf } from '../../../local/cluster/layout.ts';
@@ -133,10 +133,16 @@ export function isRunning({ id, projectCluster }: ServiceNode): boolean {
   return projectCluster.cluster.process(id).state() !== 'stopped';
 }
 
+/** Selects the clusters of a project. */
+export function selectionOf(project: ComposeProject): InstanceSelection {
+  const base = realDirectory(project.directory);
+  return { directories: [base], where: ({ directory }) => directory.startsWith(`${base}.`) };
+}
+
 /** The project as `ottla ps` lists it. */
 export function instanceOfProject({ project, io }: ComposeContext): LocalInstance | undefined {
   const base = realDirectory(project.directory);
-  return localInstances(io.env).find(
+  return localInstances(io.env, selectionOf(project)).find(
     ({ kind, directory }) => kind === 'compose' && (directory === base || directory.startsWith(`${base}.`)),
   );
 }

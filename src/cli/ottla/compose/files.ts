@@ -10,7 +10,7 @@ import { normalizeProjectName, type ProjectOptions, readComposeFile } from '../.
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
-import type { ComposeContext, ComposeOptions } from './context.ts';
+import { type ComposeContext, type ComposeOptions, selectionOf } from './context.ts';
 import { ComposeProject, projectsDirectory } from './project.ts';
 
 const STANDARD_INPUT = '/dev/stdin';
@@ -93,13 +93,14 @@ export function openProject(options: ComposeOptions, io: CommandContext, readsFi
     file,
     // `config` needs no data directory, so it also works for a user without a home directory.
     get project() {
-      // This restores a lost cluster.json or compose.json.
-      if (project === undefined) syncInstances(io.env);
-      project ??= new ComposeProject(
+      if (project !== undefined) return project;
+      project = new ComposeProject(
         file ?? normalizeProjectName(projectName),
         projectsDirectory(dataDir, io),
         environment,
       );
+      // This restores a lost cluster.json or compose.json.
+      syncInstances(io.env, selectionOf(project));
       return project;
     },
   };

@@ -2,6 +2,7 @@
 
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintedMessageOf, mapMessage } from '../../../common/base/text/hint.ts';
+import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { PortError } from '../../../local/cluster/layout.ts';
 import type { ComposeError } from '../../../local/compose/project/problems.ts';
 import { classifyError } from '../../framework/classify-error.ts';
@@ -31,8 +32,9 @@ export const SERVICES_ARGUMENT = { '[services...]': 'Service names (default: all
 async function announceProject({ io, project }: ComposeContext): Promise<void> {
   const { localInstances } = await import('../../../instances/instances.ts');
   const { announceInstance, otherSelectedInstance } = await import('../../instances/choose-instance.ts');
-  const all = localInstances(io.env);
   const ids = project.clusters().map(({ spec }) => spec.clusterId);
+  const { selectionOf } = await import('./context.ts');
+  const all = localInstances(io.env, { ...selectionOf(project), names: [selectedProfile(io.env)] });
   const instance = all.find(({ clusterId = '' }) => ids.includes(clusterId));
   if (instance !== undefined && otherSelectedInstance(instance, all, io.env) !== undefined)
     await announceInstance(instance, all, io);

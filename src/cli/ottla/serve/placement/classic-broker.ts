@@ -2,6 +2,7 @@
  * Starts a "classic" broker: one configured with `zookeeper.connect`. It joins the KRaft controller that
  * `zookeeper-server-start` runs at that address, or runs standalone if there is none.
  */
+
 import { basename, dirname, resolve } from 'node:path';
 import { pollUntil } from '../../../../common/base/async/deadline.ts';
 import { hostAndPort, isThisMachine } from '../../../../common/base/hosts.ts';
@@ -12,6 +13,7 @@ import { hintText, joinMessages } from '../../../../common/base/text/hint.ts';
 import { listOf } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { containsClusterData } from '../../../../instances/instance-records.ts';
+import { RUNNING } from '../../../../instances/instances.ts';
 import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
 import {
   addressKey,
@@ -30,6 +32,7 @@ import {
   withoutKraft,
   ZOOKEEPER_ERA_PROPERTY,
 } from '../../../../instances/options/zookeeper-files.ts';
+import type { RecordSummary } from '../../../../instances/record-index.ts';
 import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import { shareSettings } from './classic-controller.ts';
@@ -116,7 +119,7 @@ function withSameZooKeeperConnect({ connect }: ClassicStartContext, others: read
 }
 
 function warnOfSeparateClusters(start: ClassicStartContext, clusterId?: string): void {
-  const others = otherNodes(start.directory, start.io.env).filter(
+  const others = otherNodes(start.directory, RUNNING, start.io.env).filter(
     (other) => other.isRunning && other.clusterId !== clusterId,
   );
   for (const { name } of withSameZooKeeperConnect(start, others))
@@ -142,7 +145,9 @@ function isIntendedPeer(
 /** Rejects a new broker that would run standalone although it is intended for a multi-broker cluster. */
 function checkCanRunStandalone(start: ClassicStartContext): void {
   const { connect, connectText, directory, io } = start;
-  const others = withSameZooKeeperConnect(start, otherNodes(directory, io.env)).filter((other) =>
+  const where = ({ mayUseZooKeeper, nodeId }: RecordSummary): boolean =>
+    !!mayUseZooKeeper && String(nodeId) !== start.id;
+  const others = withSameZooKeeperConnect(start, otherNodes(directory, { where }, io.env)).filter((other) =>
     isIntendedPeer(start, other),
   );
   const [{ host, port } = { host: '', port: 0 }] = connect.servers;
@@ -241,7 +246,9 @@ function memberPlacement(
   running: RunningNode | undefined,
 ): NodePlacement {
   const { node, connect, directory, meta, warn, io } = start;
-  const members = otherNodes(directory, io.env).filter((other) => other.clusterId === clusterId);
+  const members = otherNodes(directory, { where: (summary) => summary.clusterId === clusterId }, io.env).filter(
+    (other) => other.clusterId === clusterId,
+  );
   checkCanJoin(start, members);
   const nodeId = nodeIdOf(start, members);
   warnOfSeparateClusters(start, clusterId);

@@ -2,6 +2,7 @@
  * The KRaft controller that `zookeeper-server-start` runs instead of ZooKeeper. Its cluster is called "classic": the
  * brokers are configured with `zookeeper.connect`.
  */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../common/base/errors.ts';
@@ -10,6 +11,7 @@ import { BROKER_SETTINGS_FILE_NAME, OWNER_ONLY } from '../../../../common/base/s
 import { BOOTSTRAP_FEATURE_LEVELS, ELR_VERSION } from '../../../../common/configs/features.ts';
 import { propertiesText, readPropertiesFile } from '../../../../common/configs/properties.ts';
 import { isClassicClusterId, newClassicClusterId } from '../../../../instances/classic-clusters.ts';
+import { RUNNING } from '../../../../instances/instances.ts';
 import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
 import {
   type NodePlacement,
@@ -35,7 +37,7 @@ function warnOfNewCluster({ node, warn, io }: StartContext, directory: string): 
   if (existsSync(zooKeeperDataDir))
     warn(`${zooKeeperDataDir} holds the data of a real ZooKeeper, which is neither read nor changed`);
   const port = node.properties.get('controller.quorum.voters')?.replace(/^.*:/, '');
-  const brokers = otherNodes(directory, io.env).filter(
+  const brokers = otherNodes(directory, RUNNING, io.env).filter(
     (other) => other.isRunning && other.node.zooKeeper?.some((key) => key.split('/')[0] === `localhost:${port}`),
   );
   if (brokers.length === 0) return;

@@ -6,7 +6,7 @@ import { dataDirsOf, metaPropertiesIn } from '../../../../common/configs/log-dir
 import { readPropertiesFile } from '../../../../common/configs/properties.ts';
 import type { LocalInstance } from '../../../../instances/instance.ts';
 import { isStaleInstance, withNamedNodes } from '../../../../instances/instance.ts';
-import { localInstances } from '../../../../instances/instances.ts';
+import { type InstanceSelection, localInstances } from '../../../../instances/instances.ts';
 import type { ServeOptions } from '../../../../instances/options/broker-options.ts';
 import type { RunningNode } from '../../../../instances/running-nodes.ts';
 import type { NodeOptions } from '../../../../node/start-node.ts';
@@ -47,9 +47,9 @@ export function nodeStorageOf({ node: { properties }, io }: StartContext): {
   return { directory: directories[0] ?? '', meta: directories.map(metaPropertiesIn).find(Boolean) };
 }
 
-/** The nodes that run or have data, apart from the one in `directory`. Running ones come first, and then the latest. */
-export function otherNodes(directory: string, env: NodeJS.ProcessEnv): LocalNode[] {
-  return withNamedNodes(localInstances(env))
+/** The selected nodes that run or have data, apart from the one in `directory`. Running ones come first, and then the latest. */
+export function otherNodes(directory: string, selection: InstanceSelection, env: NodeJS.ProcessEnv): LocalNode[] {
+  return withNamedNodes(localInstances(env, selection))
     .filter((other) => other.kind === 'broker' && other.directory !== directory && !isStaleInstance(other))
     .flatMap((other) => other.nodes.flatMap(({ entry }) => (entry ? { ...other, node: entry } : [])))
     .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || b.node.startedAtMs - a.node.startedAtMs);

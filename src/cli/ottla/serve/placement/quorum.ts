@@ -1,4 +1,5 @@
 /** The cluster id of a KRaft node whose directories are not formatted. All nodes of one quorum must get the same. */
+
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { hintText } from '../../../../common/base/text/hint.ts';
@@ -13,6 +14,7 @@ import {
 import type { ServerAddress } from '../../../../instances/node-addresses.ts';
 import { addressKey, addressOf } from '../../../../instances/node-addresses.ts';
 import { invalidConfigError } from '../../../../instances/options/zookeeper-files.ts';
+import { type RecordSummary, recordSummaries } from '../../../../instances/record-index.ts';
 import {
   type LocalNode,
   lastPropertiesOf,
@@ -101,8 +103,19 @@ export async function placeInQuorum(start: StartContext): Promise<NodePlacement>
     roles.includes('controller') && (isStatic ? voters.length === 1 : configured.every((key) => local.includes(key)));
   await start.lock();
   const keysOf = (other: LocalNode) => other.node.quorum ?? Object.values(quorumKeys(lastPropertiesOf(other))).flat();
-  const peers = otherNodes(directory, io.env).filter((other) => keysOf(other).some((key) => voters.includes(key)));
   const derived = deriveClusterId(voters);
+  // A stopped cluster counts only when it has a node that this one may join.
+  const isJoinable = (other: RecordSummary): boolean =>
+    other.kind === 'broker' && String(other.nodeId) !== nodeId && !(isOnlyVoter && other.isController);
+  const ids = new Set([
+    derived,
+    ...recordSummaries(io.env)
+      .filter(isJoinable)
+      .map(({ clusterId }) => clusterId),
+  ]);
+  const peers = otherNodes(directory, { where: ({ clusterId }) => ids.has(clusterId) }, io.env).filter((other) =>
+    keysOf(other).some((key) => voters.includes(key)),
+  );
   // Nearly all single nodes name the same voter, and two clusters on this machine must not share an id.
   const isTaken = (isOnlyVoter && roles.includes('broker')) || peers.some(({ clusterId }) => clusterId === derived);
   const newId = isTaken ? undefined : derived;
