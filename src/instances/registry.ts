@@ -10,13 +10,14 @@ import { parseObject } from '../common/base/json-object.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
 import { removeLog } from '../common/base/system/files/log-file.ts';
 import { realDirectory } from '../common/base/system/files/real-directory.ts';
-import { removeAbandonedScopes } from '../common/base/system/files/runtime-directory.ts';
+import { processScope, removeAbandonedScopes } from '../common/base/system/files/runtime-directory.ts';
+import { hasDataDirFiles } from '../common/base/system/files/safe-removal.ts';
 import { defaultDirectory } from '../common/base/system/files/user-directories.ts';
 import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
-import { clustersOf, restrictToDirectory, withNamedNodes } from './instance.ts';
+import { clustersOf, isStaleInstance, restrictToDirectory, withNamedNodes } from './instance.ts';
 import {
   canonicalDirectory,
   findInstanceRecord,
@@ -119,6 +120,21 @@ export function relocateInstance(name: string, path: string, env: NodeJS.Process
 /** True while a node has a process registry entry, which may be from another machine or container. */
 function hasEntry({ scope, pid }: RunningNode, env: NodeJS.ProcessEnv): boolean {
   return scope !== undefined && existsSync(join(defaultDirectory('run', env) ?? '', scope, `${pid}.json`));
+}
+
+/** True when a directory has files of a broker, and not those of another cluster. */
+function hasRemains(dataDir: string, { clusterId }: InstanceNode): boolean {
+  const found = readClusterId(dataDir);
+  return found === undefined ? hasDataDirFiles(nodeFileSystem, dataDir) : found === (clusterId ?? found);
+}
+
+/** True for an instance that has no data in any of its directories, and does not run, not even in another container. */
+export function isAbandoned(instance: LocalInstance, env: NodeJS.ProcessEnv): boolean {
+  const mayRunElsewhere = ({ entry }: InstanceNode): boolean =>
+    !!entry && entry.scope !== processScope() && hasEntry(entry, env);
+  const isLeft = (node: InstanceNode): boolean =>
+    mayRunElsewhere(node) || node.dataDirs.some((each) => existsSync(each) && hasRemains(each, node));
+  return isStaleInstance(instance) && !instance.nodes.some(isLeft);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
 
 import { closestName } from '../../common/base/text/closest.ts';
+import { shortList } from '../../common/base/text/counts.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { bootstrapServersIn } from '../../common/security/client-settings/addresses.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
@@ -58,7 +59,7 @@ export function unknownProfile(name: string, names: readonly string[]): { messag
   const known =
     names.length === 0
       ? hintText`To create one: [[ottla profile add]]`
-      : `Known profiles and instances: ${names.join(', ')}.`;
+      : `Known profiles and instances: ${shortList(names)}.`;
   return { message: `unknown profile ${JSON.stringify(name)}`, hint: similar ? `Did you mean ${similar}?` : known };
 }
 

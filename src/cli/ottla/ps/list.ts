@@ -3,6 +3,7 @@ import { attempt } from '../../../common/base/errors.ts';
 import { packageVersion } from '../../../common/base/package-version.ts';
 import { DATA_DIR_FILES, diskUsageBytes } from '../../../common/base/system/files/safe-removal.ts';
 import { homeDirectory } from '../../../common/base/system/files/user-directories.ts';
+import { shortList } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText, joinMessages, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
@@ -11,7 +12,7 @@ import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } fro
 import { corruptRecordWarnings } from '../../../instances/instance-names.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import { selectedProfile } from '../../../instances/profile-directory.ts';
-import { syncInstances } from '../../../instances/registry.ts';
+import { isAbandoned, syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -114,23 +115,40 @@ function missingNotice(rows: readonly Row[]): Message[] {
       ];
 }
 
+/** The line that stands for the abandoned instances on a terminal. */
+function abandonedNotice(instances: readonly LocalInstance[]): Message[] {
+  const names = shortList(
+    instances.map(({ name }) => name),
+    3,
+  );
+  return instances.length === 0 ? [] : [hintText`Missing data: ${names}. To remove: [[ottla purge --missing]]`];
+}
+
 export async function list(io: CommandContext): Promise<CommandResult<Row[]>> {
   const instances = syncInstances(io.env);
+  for (const text of corruptRecordWarnings(io.env)) warn(io, text);
+  if (instances.length === 0)
+    return { json: [], text: hintText`No local instances. Start a broker with: [[ottla start]]` };
+  const isView = io.terminal.stdout && io.output === 'text';
+  const targets = isView ? (await targetInstances(instances, io)).map(({ name }) => name) : [];
+  const abandoned = new Set(isView ? instances.filter((instance) => isAbandoned(instance, io.env)) : []);
   // A list must also work when the file of `profile use` cannot be read.
   const selected = attempt(() => selectedProfile(io.env));
-  const json = instances.map((instance) => rowOf(instance, selected));
-  for (const text of corruptRecordWarnings(io.env)) warn(io, text);
-  if (json.length === 0) return { json, text: hintText`No local instances. Start a broker with: [[ottla start]]` };
+  const rowsOf = (some: readonly LocalInstance[]): Row[] => some.map((instance) => rowOf(instance, selected));
+  const json = rowsOf(instances.filter((instance) => !abandoned.has(instance)));
+  // The target keeps its row, because commands fail for that reason.
+  const rows = [...json, ...rowsOf([...abandoned].filter(({ name }) => targets.includes(name)))];
   const head = COLUMNS.map(({ title }) => title);
-  const targets = io.terminal.stdout ? (await targetInstances(instances, io)).map(({ name }) => name) : [];
+  const notes = [
+    ...targetNotice(rows, targets),
+    ...json.flatMap(versionNotice),
+    ...missingNotice(json),
+    ...abandonedNotice([...abandoned]),
+  ];
   return {
     json,
-    view: () => (io.terminal.stdout ? tableAtTerminal(json, targets, io) : plainTable([head, ...json.map(cellsOf)])),
-    notes: () =>
-      joinMessages(
-        [...targetNotice(json, targets), ...json.flatMap(versionNotice), ...missingNotice(json)].map(
-          (line) => hintText`${safeMessage(line)}\n`,
-        ),
-      ),
+    view: () =>
+      !isView ? plainTable([head, ...json.map(cellsOf)]) : rows.length > 0 ? tableAtTerminal(rows, targets, io) : '',
+    notes: () => joinMessages(notes.map((line) => hintText`${safeMessage(line)}\n`)),
   };
 }

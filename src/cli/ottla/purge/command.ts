@@ -3,18 +3,23 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import type { RemovedEvent } from './purge.ts';
 
-export const command = defineCommand<{ readonly yes?: true }, RemovedEvent>({
+export const command = defineCommand<{ readonly yes?: true; readonly missing?: true }, RemovedEvent>({
   name: 'purge',
   summary: 'Stop a local broker, cluster or compose project, and delete its data',
   description: 'Your own files in a data directory stay. For one topic, use ottla topics empty.',
   arguments: { '[instance...]': 'Names from ottla ps' },
-  options: () => [option('-y, --yes', 'Do not ask for confirmation')],
+  options: () => [
+    option('--missing', 'Remove the records and logs of all stopped instances whose data is gone'),
+    option('-y, --yes', 'Do not ask for confirmation'),
+  ],
   examples: {
     'ottla purge': 'Select an instance, and confirm its removal',
     'ottla purge shop --yes': 'Remove the instance named shop in a script',
+    'ottla purge --missing': 'Forget the instances that tests have left in deleted directories',
   },
   writes: true,
   json: 'lines',
   hints: { '--name': hintText`Give the name as an argument: [[ottla purge NAME]]` },
-  run: async (names, { yes }, io) => (await import('./purge.ts')).purge(names, yes === true, io),
+  run: async (names, { yes, missing }, io) =>
+    (await import('./purge.ts'))[missing ? 'purgeMissing' : 'purge'](names, yes === true, io),
 });

@@ -22,3 +22,9 @@ export function pluralize(value: number, noun: string, format: (value: number) =
 export function approxPrefix(isEstimate: boolean | undefined): string {
   return isEstimate ? 'about ' : '';
 }
+
+/** The first names of a list that may be long, such as `a, b, c and 12 more`. */
+export function shortList(names: readonly string[], maxNames = 10): string {
+  const more = names.length > maxNames ? ` and ${formatCount(names.length - maxNames)} more` : '';
+  return names.slice(0, maxNames).join(', ') + more;
+}
