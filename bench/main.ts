@@ -32,6 +32,7 @@ import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { leftoverGroups } from './leftover-groups.ts';
 import { mainUses } from './main-uses.ts';
+import { oldInstances } from './old-instances.ts';
 import { OTHER_CLONE } from './other-clone.ts';
 import { pytestTimes } from './pytest.ts';
 import { costOfConversion } from './requests/conversion.ts';
@@ -59,6 +60,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   library: libraryTime,
   memory,
   tools: toolTime,
+  'old-instances': oldInstances,
   cpu: cpuPerGigabyte,
   tls: cpuPerGigabyteOverTls,
   acls: costOfAcls,
