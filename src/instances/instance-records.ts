@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { attempt } from '../common/base/errors.ts';
 import { parseObject } from '../common/base/json-object.ts';
 import { nodeFileSystem } from '../common/base/system/files/file-system.ts';
@@ -16,7 +16,7 @@ import { metaPropertiesIn } from '../common/configs/log-dirs.ts';
 import { ClusterLayout, isClusterSpec } from '../local/cluster/layout.ts';
 import type { ClusterOptions } from './instance.ts';
 import type { LastStart } from './options/last-start.ts';
-import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
+import { changeRecords, FEW_RECORDS, type RecordSummary, recordSummaries, summariesWith } from './record-index.ts';
 import { isNodeEntry, type RunningNode } from './running-nodes.ts';
 
 export interface InstanceRecord {
@@ -79,13 +79,13 @@ export function recordPath(directory: string, env: NodeJS.ProcessEnv): string | 
   return parent && join(parent, `${digestOf(directory).slice(0, 16)}.json`);
 }
 
-export interface RecordFile {
+interface RecordFile {
   readonly file: string;
   readonly record: InstanceRecord;
 }
 
 /** Reads the records of some summaries. 0.5.0 wrote one for each path to the same directory. */
-export function readRecordFiles(summaries: readonly RecordSummary[], env: NodeJS.ProcessEnv): RecordFile[] {
+function readRecordFiles(summaries: readonly RecordSummary[], env: NodeJS.ProcessEnv): RecordFile[] {
   const parent = defaultDirectory('instances', env) ?? '';
   return summaries.flatMap((summary) => {
     const file = join(parent, summary.file);
@@ -144,6 +144,9 @@ export function leadsTo(directory: string): (path: string) => boolean {
   return (path) => path === directory || (inode ? inodeOf(path) === inode : realDirectory(path) === directory);
 }
 
+/** A test harness may format thousands of directories with one cluster id. */
+const MAX_WITH_ONE_ID = 100;
+
 /**
  * The summaries of a directory's records. A record may have another path to it. That is checked for the latest records
  * and, unless one has this very path, for those with the cluster id of its data.
@@ -151,12 +154,12 @@ export function leadsTo(directory: string): (path: string) => boolean {
 export function summariesOf(path: string, all: readonly RecordSummary[]): RecordSummary[] {
   if (all.length === 0) return [];
   const real = realDirectory(path);
-  const exact = all.filter(({ directory }) => directory === real);
+  const exact = summariesWith(all, 'directory', [real]);
   const id =
     exact.length === 0 && all.length > FEW_RECORDS
       ? (readClusterId(real) ?? attempt(() => new ClusterLayout(real, nodeFileSystem).readSpec().clusterId))
       : undefined;
-  const others = id === undefined ? [] : all.filter(({ clusterId }) => clusterId === id);
+  const others = id === undefined ? [] : summariesWith(all, 'clusterId', [id]).slice(0, MAX_WITH_ONE_ID);
   const isSame = leadsTo(real);
   return [...new Set([...all.slice(0, FEW_RECORDS), ...exact, ...others])].filter(({ directory }) => isSame(directory));
 }
@@ -177,16 +180,21 @@ export function findInstanceRecord(directory: string, env: NodeJS.ProcessEnv): I
   return recordFilesOf(directory, env)[0]?.record;
 }
 
-/** Returns false after a failure. A broker must also run with a read-only home directory; it is then listed only while it runs. */
-export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): boolean {
+/**
+ * Returns false after a failure. A broker must also run with a read-only home directory; it is then listed only while it runs.
+ * @param isFinal false when this process is about to write the record again
+ */
+export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessEnv, isFinal = true): boolean {
   const path = recordPath(record.directory, env);
   if (path === undefined) return false;
-  try {
-    const duplicates = recordFilesOf(record.directory, env).filter(({ file }) => file !== path);
-    nodeFileSystem.makeDirectory(dirname(path));
+  const write = (): void => {
     writeFileSync(`${path}.${process.pid}`, JSON.stringify(record), { mode: OWNER_ONLY });
     renameSync(`${path}.${process.pid}`, path);
-    for (const { file } of duplicates) rmSync(file, { force: true });
+  };
+  try {
+    nodeFileSystem.makeDirectory(dirname(path));
+    changeRecords(dirname(path), write, basename(path), isFinal);
+    for (const { file } of recordFilesOf(record.directory, env)) if (file !== path) rmSync(file, { force: true });
     return true;
   } catch {
     attempt(() => rmSync(`${path}.${process.pid}`));
@@ -194,10 +202,25 @@ export function writeInstanceRecord(record: InstanceRecord, env: NodeJS.ProcessE
   }
 }
 
+/** Removes the files of some records, also damaged ones. The name finds a record that has another path to its directory. */
+export function removeInstanceRecords(
+  records: readonly { readonly name?: string; readonly directory: string }[],
+  env: NodeJS.ProcessEnv,
+): void {
+  const names = new Set(records.map(({ name }) => name));
+  const directories = new Set(records.map(({ directory }) => directory));
+  const candidates = recordSummaries(env).filter(
+    ({ name, directory }, i) => i < FEW_RECORDS || names.has(name) || directories.has(directory),
+  );
+  const found = readRecordFiles(candidates, env).filter(({ record }) => directories.has(record.directory));
+  const ownFiles = [...directories].flatMap((directory) => recordPath(directory, env) ?? []);
+  const files = [...new Set([...found.map(({ file }) => file), ...ownFiles])].filter(existsSync);
+  const remove = (): void => {
+    for (const file of files) rmSync(file, { force: true });
+  };
+  if (files[0] !== undefined) changeRecords(dirname(files[0]), remove);
+}
+
 export function removeInstanceRecord(directory: string, env: NodeJS.ProcessEnv): void {
-  for (const file of [
-    ...recordFilesOf(directory, env).map((each) => each.file),
-    recordPath(directory, env) ?? [],
-  ].flat())
-    if (existsSync(file)) rmSync(file, { force: true });
+  removeInstanceRecords([{ directory }], env);
 }

@@ -21,7 +21,7 @@ import {
 import { clusterPathOf, projectDirectoryOf } from './node-groups.ts';
 import { readClusterNodes, readNode } from './nodes.ts';
 import { profileNames } from './profile-directory.ts';
-import { mayRun, type RecordSummary, recordSummaries } from './record-index.ts';
+import { mayRun, type RecordSummary, recordSummaries, summariesWith } from './record-index.ts';
 import { isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 
 /** Generic directory names. The instance is named after the parent directory instead. */
@@ -173,77 +173,91 @@ export interface InstanceSelection {
 /** Selects no stopped instance. */
 export const RUNNING: InstanceSelection = {};
 
-/** True for the records that may give an instance this name. Where two have one name, one gets a derived name. */
-function mayBeNamed(name: string): (summary: RecordSummary) => boolean {
-  const lowerCase = name.toLowerCase();
-  const [, digest] = /-([\da-f]{4}|[\da-f]{8})$/.exec(lowerCase) ?? [];
-  const isClassic = lowerCase.startsWith('classic-');
-  return (summary) =>
-    summary.name.toLowerCase() === lowerCase ||
-    (digest !== undefined && summary.file.startsWith(digest)) ||
-    (isClassic && digest?.length === 8 && digestOf(summary.clusterId ?? '').startsWith(digest));
+/** The records that may give an instance this name. Where two have one name, one gets a generated name. */
+function mayBeNamed(name: string, all: readonly RecordSummary[]): RecordSummary[] {
+  const [, digest, rest] = /-([\da-f]{4})([\da-f]{4})?$/.exec(name.toLowerCase()) ?? [];
+  const isNamedById = ({ clusterId = '' }: RecordSummary): boolean =>
+    isClassicClusterId(clusterId) && name.endsWith(digestOf(clusterId).slice(0, rest ? 8 : 4));
+  return [
+    ...summariesWith(all, 'name', [name]),
+    ...(digest ? summariesWith(all, 'digest', [digest]) : []),
+    ...(digest && name.startsWith('classic-') ? all.filter(isNamedById) : []),
+  ];
 }
 
-/** The directories in the data home that may hold an instance, apart from those that have one of these records. */
+/** The directories in the data home that may hold an instance, apart from those with a skipped real path. */
 function defaultDirectories(
   single: 'broker' | 'cluster',
   parents: readonly ('brokers' | 'clusters' | 'compose')[],
-  unread: readonly RecordSummary[],
+  isSkipped: (directory: string) => boolean,
   env: NodeJS.ProcessEnv,
 ): string[] {
   const children = parents.flatMap((kind) => {
     const paths = listDirectory(defaultDirectory(kind, env));
     if (paths[0] === undefined) return [];
-    const [parent, skipped] = [realDirectory(dirname(paths[0])), new Set(unread.map(({ directory }) => directory))];
-    return paths.filter((path) => !skipped.has(join(parent, basename(path))));
+    const parent = realDirectory(dirname(paths[0]));
+    return paths.filter((path) => !isSkipped(join(parent, basename(path))));
   });
   return [defaultDirectory(single, env) ?? [], children].flat();
 }
 
 /** Reads the selected instances, and the others on which their nodes and names depend. */
-function findCandidates(selection: InstanceSelection | undefined, env: NodeJS.ProcessEnv): Candidate[] {
+function findCandidates(selection: InstanceSelection | undefined, env: NodeJS.ProcessEnv) {
   const { names = [], directories = [], newClusters = [], where, limit } = selection ?? { where: () => true };
   const [summaries, running] = [recordSummaries(env, selection === undefined), startedNodes(env)];
   const paths = [...directories, ...newClusters, ...running.flatMap((entry) => [entry.dataDir, clusterPathOf(entry)])];
   const chosen = new Set([
     ...(where ? summaries.filter(where).slice(0, limit) : []),
-    ...summaries.filter((each) => each.name === DEFAULT_BROKER || each.name === DEFAULT_CLUSTER || mayRun(each)),
-    ...names.flatMap((name) => (name === undefined ? [] : summaries.filter(mayBeNamed(name)))),
+    ...mayRun(summaries),
+    ...[DEFAULT_BROKER, DEFAULT_CLUSTER, ...names].flatMap((name) => (name ? mayBeNamed(name, summaries) : [])),
     ...[...new Set(paths)].flatMap((path) => (path ? summariesOf(path, summaries) : [])),
   ]);
+  const isUnread = (directory: string): boolean =>
+    chosen.size < summaries.length &&
+    summariesWith(summaries, 'directory', [directory]).some((each) => !chosen.has(each));
   for (;;) {
-    const unread = summaries.filter((summary) => !chosen.has(summary));
     const selected = readInstanceRecords(
       env,
       [...chosen].sort((a, b) => b.startedAtMs - a.startedAtMs),
     );
     const records = new Map(selected.map((record) => [record.directory, record]));
-    const brokerDirs = defaultDirectories('broker', ['brokers'], unread, env);
-    const clusterDirs = defaultDirectories('cluster', ['clusters', 'compose'], unread, env);
+    const brokerDirs = defaultDirectories('broker', ['brokers'], isUnread, env);
+    const clusterDirs = defaultDirectories('cluster', ['clusters', 'compose'], isUnread, env);
     const clusters = findClusterCandidates(clusterDirs, newClusters, running, records, env);
     const inClusters = new Set(clusters.flatMap(({ nodes }) => nodes.map(({ entry }) => entry)));
     const standalone = running.filter((entry) => !inClusters.has(entry));
     const candidates = [...findBrokerCandidates(brokerDirs, standalone, records, env), ...clusters];
-    if (unread.length === 0) return candidates;
-    const taken = new Set(candidates.flatMap((candidate) => candidate.names));
-    const places = new Set([...records.keys(), ...[...brokerDirs, ...clusterDirs].map(realDirectory)]);
-    const classicIds = new Set(candidates.map(({ nodes }) => nodes[0]?.clusterId).filter(isClassicClusterId));
-    const related = unread.filter(
-      ({ name, directory, clusterId }) => taken.has(name) || places.has(directory) || classicIds.has(clusterId),
-    );
-    if (related.length === 0) return candidates;
+    if (chosen.size === summaries.length) return { candidates, records };
+    const related = [
+      ...summariesWith(
+        summaries,
+        'name',
+        candidates.flatMap((candidate) => candidate.names),
+      ),
+      ...summariesWith(summaries, 'directory', [
+        ...records.keys(),
+        ...[...brokerDirs, ...clusterDirs].map(realDirectory),
+      ]),
+      ...summariesWith(
+        summaries,
+        'clusterId',
+        candidates.map(({ nodes }) => nodes[0]?.clusterId).filter(isClassicClusterId),
+      ),
+    ].filter((summary) => !chosen.has(summary));
+    if (related.length === 0) return { candidates, records };
     for (const summary of related) chosen.add(summary);
   }
 }
 
-/**
- * Lists the instances by name, except the brokers of tests. Reads a few small files for each, and never throws.
- * @param selection by default all. There may be thousands, which a start or a client command must not read.
- */
-export function localInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelection): LocalInstance[] {
+/** Like {@link localInstances}, with the records that it has read. */
+export function readInstances(
+  env: NodeJS.ProcessEnv,
+  selection?: InstanceSelection,
+): { instances: LocalInstance[]; records: Records } {
+  const { candidates, records } = findCandidates(selection, env);
   const rankOf = ({ isNamed, nodes }: Candidate): number => 2 * Number(isNamed) + Number(nodes.some(exists));
   const taken = new Set<string>();
-  const named = findCandidates(selection, env)
+  const named = candidates
     .sort((a, b) => rankOf(b) - rankOf(a))
     .map(({ names, kind, nodes }) => {
       const name =
@@ -251,7 +265,15 @@ export function localInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelec
       taken.add(name);
       return instanceOf(name, kind, kind === 'broker' ? nodes.map((node) => ({ ...node, name })) : nodes);
     });
-  return withClassicClusters(named);
+  return { instances: withClassicClusters(named), records };
+}
+
+/**
+ * Lists the instances by name, except the brokers of tests. Reads a few small files for each, and never throws.
+ * @param selection by default all. There may be thousands, which a start or a client command must not read.
+ */
+export function localInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelection): LocalInstance[] {
+  return readInstances(env, selection).instances;
 }
 
 /** The stopped and running instances that have a matching record, most recently started first. They are read on demand. */

@@ -11,6 +11,7 @@ import { holdsLock } from '../common/base/system/processes/lock-holder.ts';
 import { bootId, pidNamespace } from '../common/base/system/processes/proc-files.ts';
 import { isPidInUse, type ProcessIdentity } from '../common/base/system/processes/process-identity.ts';
 import type { ClusterSpec } from '../local/cluster/layout.ts';
+import { FEW_RECORDS, type RecordSummary, summariesWith } from './record-index.ts';
 
 /** The process of an earlier release that uses a data directory. */
 export interface LegacyNode extends ProcessIdentity {
@@ -29,20 +30,25 @@ function childrenOf(directory: string | undefined): string[] {
   return (attempt(() => readdirSync(directory)) ?? []).map((name) => join(directory, name));
 }
 
-/**
- * @param recordedClusters the directories of clusters outside the data home
- * @param knownPids the processes that need not be looked at
- */
+/** Among many records, only the two latest clusters are searched, and those that no later release has seen. */
+function clustersToSearch(env: NodeJS.ProcessEnv, summaries: readonly RecordSummary[]): string[] {
+  const isFew = summaries.length <= FEW_RECORDS;
+  const recorded = summariesWith(summaries, 'isBroker', [false]).filter(
+    ({ ports }, i) => isFew || i < 2 || ports.length === 0,
+  );
+  return [
+    ...(isFew ? childrenOf(defaultDirectory('compose', env)) : []),
+    ...recorded.map(({ directory }) => directory),
+  ];
+}
+
+/** @param knownPids the processes that need not be looked at */
 export function findLegacyNodes(
   env: NodeJS.ProcessEnv,
-  recordedClusters: readonly string[],
+  summaries: readonly RecordSummary[],
   knownPids: readonly number[],
 ): LegacyNode[] {
-  const clusters = [
-    defaultDirectory('cluster', env),
-    ...childrenOf(defaultDirectory('compose', env)),
-    ...recordedClusters,
-  ];
+  const clusters = [defaultDirectory('cluster', env), ...clustersToSearch(env, summaries)];
   const nodes = [...new Set(clusters)].flatMap(childrenOf).filter((path) => /[\\/]node-\d+$/.test(path));
   return [defaultDirectory('broker', env) ?? [], nodes.map((node) => join(node, 'data'))].flat().flatMap((dataDir) => {
     const path = join(dataDir, '.lock');

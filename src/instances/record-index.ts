@@ -31,7 +31,8 @@ import type { InstanceRecord } from './instance-records.ts';
 export interface RecordSummary extends Pick<InstanceRecord, 'name' | 'directory'> {
   /** The name of the record's file, and the version of that file which was read. */
   readonly file: string;
-  readonly stamp: string;
+  readonly inode: number;
+  readonly changedAtUs: number;
   /** A node of a classic cluster is a broker here. */
   readonly kind: LocalInstance['kind'];
   readonly clusterId: string | undefined;
@@ -44,6 +45,7 @@ export interface RecordSummary extends Pick<InstanceRecord, 'name' | 'directory'
   readonly isEphemeral: true | undefined;
   /** Also true for a node of a release before 0.6.0, whose entry does not tell. */
   readonly mayUseZooKeeper: true | undefined;
+  /** The file name of a broker's log, unless it is `NAME.log`. */
   readonly logName: string | undefined;
   /** The last process of a broker, until it is known to have ended. */
   readonly process: { readonly pid: number; readonly scope: string | undefined } | undefined;
@@ -63,8 +65,14 @@ export const FEW_RECORDS = 16;
 const FORMAT = '1';
 /** More than the resolution of any file system's times. */
 const SETTLED_MS = 10_000;
+/** The longest that a change of one record may take; see {@link changeRecords}. */
+const MOMENT_MS = 10;
 
 const stampOf = ({ ino, size, mtimeMs, ctimeMs }: Stats): string => `${ino}:${size}:${mtimeMs}:${ctimeMs}`;
+const changedAtUsOf = ({ ctimeMs }: Stats): number => Math.round(1000 * ctimeMs);
+const indexPathOf = (parent: string): string => `${parent}.index`;
+const listRecords = (parent: string): string[] =>
+  (attempt(() => readdirSync(parent)) ?? []).filter((file) => file.endsWith('.json'));
 const checksumOf = (bytes: Buffer): string => createHash('sha1').update(FORMAT).update(bytes).digest('hex');
 
 /** Undefined for a file that is damaged, or was removed just now. */
@@ -76,9 +84,11 @@ function summarize(parent: string, file: string, stats: Stats): RecordSummary | 
     const addresses = [node?.bootstrapServers, node?.addresses, node?.registryUrl, cluster?.bootstrapServers].join();
     const advertised = addresses.match(/(?<=:)\d+(?=,|$)/g)?.map(Number) ?? [];
     const bound = node?.ports ?? attempt(() => clusterOptions?.spec?.nodes.flatMap(portsOf)) ?? [];
+    const logName = node?.logPath && basename(node.logPath);
     return {
       file,
-      stamp: stampOf(stats),
+      inode: stats.ino,
+      changedAtUs: changedAtUsOf(stats),
       name: node?.name ?? name,
       directory,
       kind: node ? 'broker' : (cluster?.kind ?? 'cluster'),
@@ -89,42 +99,91 @@ function summarize(parent: string, file: string, stats: Stats): RecordSummary | 
       isController: node?.roles.includes('controller') || undefined,
       isEphemeral: node?.isEphemeral || undefined,
       mayUseZooKeeper: (node && (node.zooKeeper !== undefined || node.version === undefined)) || undefined,
-      logName: node?.logPath && basename(node.logPath),
+      logName: logName === `${node?.name ?? name}.log` ? undefined : logName,
       process: node && { pid: node.pid, scope: node.scope },
     };
   });
 }
 
-/** True unless the last process of a broker has ended, or belongs to another boot or container. */
-export function mayRun({ process }: RecordSummary): boolean {
-  return process !== undefined && (process.scope ?? processScope()) === processScope() && isPidInUse(process.pid);
+const KEYS = {
+  name: ({ name }) => name.toLowerCase(),
+  directory: ({ directory }) => directory,
+  /** The end of a generated name. */
+  digest: ({ file }) => file.slice(0, 4),
+  clusterId: ({ clusterId }) => clusterId,
+  isBroker: ({ kind }) => kind === 'broker',
+  scope: ({ process }) => process && (process.scope ?? processScope()),
+} satisfies Record<string, (summary: RecordSummary) => unknown>;
+
+const columns = new WeakMap<readonly RecordSummary[], Partial<Record<keyof typeof KEYS, unknown[]>>>();
+
+/** The summaries with one of some values. A command asks dozens of times, and `indexOf` costs far less than a filter. */
+export function summariesWith(
+  all: readonly RecordSummary[],
+  key: keyof typeof KEYS,
+  values: readonly (string | boolean | undefined)[],
+): RecordSummary[] {
+  const found: RecordSummary[] = [];
+  const known = columns.get(all) ?? {};
+  const wanted = new Set<unknown>(key === 'name' ? values.map((value) => String(value).toLowerCase()) : values);
+  if (wanted.size === 0) return [];
+  const column = known[key] ?? all.map<unknown>(KEYS[key]);
+  columns.set(all, { ...known, [key]: column });
+  if (wanted.size > 100) return all.filter((_, i) => wanted.has(column[i]));
+  for (const value of wanted)
+    for (let i = column.indexOf(value); i >= 0; i = column.indexOf(value, i + 1)) found.push(...all.slice(i, i + 1));
+  return found;
 }
 
-/** Reads the files that `previous` does not know in their present version. */
-function scan(parent: string, files: readonly string[], previous?: Index): Omit<Index, 'stamp'> {
-  const known = new Map(previous?.summaries.map((summary) => [summary.file, summary]));
-  const [summaries, unreadableFiles]: [RecordSummary[], string[]] = [[], []];
-  for (const file of files) {
-    const stats = attempt(() => statSync(parent + sep + file));
-    const last = known.get(file);
-    const summary = stats && (last?.stamp === stampOf(stats) ? last : summarize(parent, file, stats));
-    if (summary === undefined) unreadableFiles.push(file);
-    else if (summary.process?.scope !== processScope() || mayRun(summary)) summaries.push(summary);
-    else summaries.push({ ...summary, process: undefined });
+/** The brokers whose last process may still run in this boot and container. */
+export function mayRun(all: readonly RecordSummary[]): RecordSummary[] {
+  return summariesWith(all, 'scope', [processScope()]).filter(({ process }) => isPidInUse(process?.pid ?? 0));
+}
+
+function statOf(path: string): Stats | undefined {
+  try {
+    return statSync(path, { throwIfNoEntry: false });
+  } catch {
+    return undefined;
   }
-  return { summaries: summaries.sort((a, b) => b.startedAtMs - a.startedAtMs), unreadableFiles };
+}
+
+/**
+ * Reads the files that `known` does not describe in their present version.
+ * @param checked how many of `known` may have been replaced; of the others, only a removal is noticed
+ */
+function scan(parent: string, known: readonly RecordSummary[], checked = known.length): Omit<Index, 'stamp'> {
+  const unknown = new Set(listRecords(parent));
+  const isUnchanged = ({ file, inode, changedAtUs }: RecordSummary): boolean => {
+    const stats = statOf(parent + sep + file);
+    return stats?.ino === inode && changedAtUsOf(stats) === changedAtUs;
+  };
+  const summaries = known.filter((each, i) => (i >= checked || isUnchanged(each)) && unknown.delete(each.file));
+  const unreadableFiles: string[] = [];
+  for (const file of unknown) {
+    const stats = statOf(parent + sep + file);
+    const summary = stats && summarize(parent, file, stats);
+    if (summary === undefined) unreadableFiles.push(file);
+    else summaries.push(summary);
+  }
+  const scope = processScope();
+  const current = summaries.map((each) =>
+    each.process?.scope !== scope || isPidInUse(each.process.pid) ? each : { ...each, process: undefined },
+  );
+  return { summaries: current.sort((a, b) => b.startedAtMs - a.startedAtMs), unreadableFiles };
 }
 
 /**
  * The version of a directory. Two changes within one tick of the file system's clock would leave the same time, so a
  * recent time is first moved into the past, where no change can put it.
+ * @param isForced makes every earlier stamp stale
  */
-function settledStampOf(parent: string): string | undefined {
+function settledStampOf(parent: string, isForced = false): string | undefined {
   const nowMs = systemClock.nowMs();
   const isSettled = ({ mtimeMs }: Stats): boolean => mtimeMs < nowMs - SETTLED_MS;
   return attempt(() => {
     const past = new Date(nowMs - 2 * SETTLED_MS - 100 * systemRandom.bytes(2).readUInt16BE());
-    if (!isSettled(statSync(parent))) utimesSync(parent, past, past);
+    if (isForced || !isSettled(statSync(parent))) utimesSync(parent, past, past);
     const stats = statSync(parent);
     return isSettled(stats) ? stampOf(stats) : undefined;
   });
@@ -139,21 +198,41 @@ function readIndex(path: string): Index | undefined {
   });
 }
 
-function writeIndex(path: string, index: Index): void {
-  const [body, temporary] = [Buffer.from(JSON.stringify(index)), `${path}.${process.pid}`];
+/** The index that this process has used last. */
+let cache: { readonly parent: string; readonly index: Index } | undefined;
+
+/** Keeps an index for this process and, if `saves`, for others. That of few records is dropped. */
+function keep(parent: string, index: Index, saves: boolean): Index {
+  const [path, temporary] = [indexPathOf(parent), `${indexPathOf(parent)}.${process.pid}`];
+  cache = index.summaries.length > FEW_RECORDS ? { parent, index } : undefined;
   try {
-    writeFileSync(temporary, Buffer.concat([Buffer.from(`${checksumOf(body)}\n`), body]), { mode: OWNER_ONLY });
-    renameSync(temporary, path);
+    if (cache === undefined) rmSync(path, { force: true });
+    else if (saves) {
+      const body = Buffer.from(JSON.stringify(index));
+      writeFileSync(temporary, Buffer.concat([Buffer.from(`${checksumOf(body)}\n`), body]), { mode: OWNER_ONLY });
+      renameSync(temporary, path);
+    }
   } catch {
     attempt(() => rmSync(temporary));
   }
+  return index;
 }
 
-const listRecords = (parent: string): string[] =>
-  (attempt(() => readdirSync(parent)) ?? []).filter((file) => file.endsWith('.json'));
-
-/** The index that this process has used last. */
-let cache: { readonly parent: string; readonly index: Index } | undefined;
+function currentIndex(parent: string, checksFiles: boolean): Index | undefined {
+  const stats = statOf(parent);
+  if (stats === undefined) return undefined;
+  const isValid = (index: Index | undefined): boolean =>
+    !checksFiles &&
+    index?.stamp === stampOf(stats) &&
+    index.unreadableFiles.every((file) => summarize(parent, file, stats) === undefined);
+  const cached = cache?.parent === parent ? cache.index : undefined;
+  if (isValid(cached)) return cached;
+  const stored = existsSync(indexPathOf(parent)) ? readIndex(indexPathOf(parent)) : undefined;
+  if (stored && isValid(stored)) return keep(parent, stored, false);
+  if (!stored && listRecords(parent).length <= FEW_RECORDS) return { stamp: undefined, ...scan(parent, []) };
+  // The stamp is taken first, so a change during the scan makes the index stale.
+  return keep(parent, { stamp: settledStampOf(parent), ...scan(parent, (stored ?? cached)?.summaries ?? []) }, true);
+}
 
 /**
  * The summaries of all records, most recently started first. Never throws.
@@ -161,28 +240,28 @@ let cache: { readonly parent: string; readonly index: Index } | undefined;
  */
 export function recordSummaries(env: NodeJS.ProcessEnv, checksFiles = false): readonly RecordSummary[] {
   const parent = defaultDirectory('instances', env);
-  const stats = parent && attempt(() => statSync(parent, { throwIfNoEntry: false }));
-  if (!parent || !stats) return [];
-  const isValid = (index: Index | undefined): index is Index =>
-    !checksFiles &&
-    index?.stamp === stampOf(stats) &&
-    index.unreadableFiles.every((file) => summarize(parent, file, stats) === undefined);
-  const cached = cache?.parent === parent ? cache.index : undefined;
-  if (isValid(cached)) return cached.summaries;
-  const path = `${parent}.index`;
-  const stored = existsSync(path) ? readIndex(path) : undefined;
-  if (isValid(stored)) {
-    cache = { parent, index: stored };
-    return stored.summaries;
-  }
-  if (stored === undefined) {
-    const files = listRecords(parent);
-    if (files.length <= FEW_RECORDS) return scan(parent, files).summaries;
-  }
-  // The stamp is taken first, so a change during the scan makes the index stale.
-  const index = { stamp: settledStampOf(parent), ...scan(parent, listRecords(parent), stored ?? cached) };
-  cache = { parent, index };
-  if (index.summaries.length > FEW_RECORDS) writeIndex(path, index);
-  else attempt(() => rmSync(path));
-  return index.summaries;
+  return (parent && currentIndex(parent, checksFiles)?.summaries) || [];
+}
+
+/**
+ * Runs a change of the records, and updates the index without a stat for each. That change hides those of other
+ * processes in the same moment, so the directory is listed again, and the latest records are checked. Whoever replaces
+ * an older record waits until all such moments are over, and then checks every file.
+ * @param replaced the file that `change` writes, if any
+ * @param savesIndex false when this process is about to make another change
+ */
+export function changeRecords(parent: string, change: () => void, replaced?: string, savesIndex = true): void {
+  const before = currentIndex(parent, false);
+  const isOld = (before?.summaries.findIndex(({ file }) => file === replaced) ?? 0) >= FEW_RECORDS;
+  const startMs = systemClock.monotonicMs();
+  const stats = statOf(parent);
+  change();
+  if (before?.stamp === undefined) return;
+  const stamp = settledStampOf(parent);
+  const isQuick = !isOld && stats && stampOf(stats) === before.stamp && systemClock.monotonicMs() - startMs < MOMENT_MS;
+  if (!isQuick) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, MOMENT_MS);
+  const index = isQuick
+    ? { stamp, ...scan(parent, before.summaries, FEW_RECORDS) }
+    : { stamp: settledStampOf(parent, true), ...scan(parent, before.summaries) };
+  keep(parent, index, savesIndex);
 }

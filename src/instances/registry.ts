@@ -2,7 +2,7 @@
  * Keeps the instance records in sync with the local brokers and clusters. A record is the file with an instance's name,
  * data directory and start options.
  */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { systemClock } from '../common/base/clock.ts';
 import { attempt } from '../common/base/errors.ts';
@@ -17,7 +17,7 @@ import { environmentOf } from '../common/base/system/processes/proc-files.ts';
 import { readTextFile } from '../common/base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../local/cluster/layout.ts';
 import type { InstanceNode, LocalInstance, ManagedCluster } from './instance.ts';
-import { clustersOf, isStaleInstance, restrictToDirectory, withNamedNodes } from './instance.ts';
+import { clustersOf, isStaleInstance, restrictToDirectory } from './instance.ts';
 import {
   canonicalDirectory,
   findInstanceRecord,
@@ -25,15 +25,13 @@ import {
   type InstanceRecord,
   readClusterId,
   readInstanceRecords,
-  readRecordFiles,
-  recordPath,
-  removeInstanceRecord,
+  removeInstanceRecords,
   writeInstanceRecord,
 } from './instance-records.ts';
-import { type InstanceSelection, localInstances, nameOfDirectory } from './instances.ts';
+import { type InstanceSelection, localInstances, nameOfDirectory, readInstances } from './instances.ts';
 import { lacksVariables, variablesToStore } from './options/last-start.ts';
 import { legacyVariables } from './options/legacy-variables.ts';
-import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
+import { recordSummaries, summariesWith } from './record-index.ts';
 import { adoptNode, isStillRunning, type RunningNode, startedNodes } from './running-nodes.ts';
 import { syncUptimes } from './uptime.ts';
 
@@ -49,38 +47,25 @@ function isOwnLog(path: string | undefined, env: NodeJS.ProcessEnv): path is str
 
 /** The log of a broker; undefined without a home directory. It keeps its last one, unless 0.6.0 has given that to another broker too. */
 export function brokerLogPath(name: string, last: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
-  const canReuse =
-    isOwnLog(last, env) && usedLogs([last], recordSummaries(env), env).filter((path) => path === last).length < 2;
+  const canReuse = isOwnLog(last, env) && usedLogs([last], env).filter((path) => path === last).length < 2;
   return canReuse ? last : logOfName(name, env);
 }
 
 /** The logs of those records that may have one of these. */
-function usedLogs(paths: readonly string[], summaries: readonly RecordSummary[], env: NodeJS.ProcessEnv) {
+function usedLogs(paths: readonly string[], env: NodeJS.ProcessEnv) {
   const names = new Set(paths.map((path) => basename(path)));
-  const users = summaries.filter(({ logName = '' }) => names.has(logName));
+  const users = recordSummaries(env).filter(({ name, logName = `${name}.log` }) => names.has(logName));
   return readInstanceRecords(env, users).map(({ node }) => node?.logPath);
 }
 
 /** Removes the records of some instances, and the logs of their brokers that no other broker has taken over. */
 export function unregisterInstances(records: readonly InstanceRecord[], env: NodeJS.ProcessEnv): void {
   if (records.length === 0) return;
-  const [names, directories] = [
-    new Set(records.map(({ name }) => name)),
-    new Set(records.map(({ directory }) => directory)),
-  ];
-  const summaries = recordSummaries(env);
-  const candidates = summaries.filter(
-    ({ name, directory }, i) => i < FEW_RECORDS || names.has(name) || directories.has(directory),
-  );
-  const files = readRecordFiles(candidates, env).flatMap(({ file, record }) =>
-    directories.has(record.directory) ? file : [],
-  );
-  for (const file of new Set([...files, ...[...directories].flatMap((each) => recordPath(each, env) ?? [])]))
-    if (existsSync(file)) rmSync(file, { force: true });
+  removeInstanceRecords(records, env);
   const logs = records
     .flatMap(({ name, node }) => [node?.logPath, logOfName(name, env)])
     .filter((path) => isOwnLog(path, env));
-  const used = new Set(usedLogs(logs, summaries, env));
+  const used = new Set(usedLogs(logs, env));
   for (const path of new Set(logs)) if (!used.has(path)) removeLog(path);
 }
 
@@ -90,7 +75,7 @@ export function unregisterInstance(record: InstanceRecord, env: NodeJS.ProcessEn
 
 /** The records with this name whose data is missing. */
 function missingRecords(name: string, env: NodeJS.ProcessEnv): InstanceRecord[] {
-  const namesakes = recordSummaries(env).filter((summary) => summary.name === name);
+  const namesakes = summariesWith(recordSummaries(env), 'name', [name]).filter((summary) => summary.name === name);
   return readInstanceRecords(env, namesakes).filter((record) => !hasData(record));
 }
 
@@ -114,7 +99,7 @@ export function relocateInstance(name: string, path: string, env: NodeJS.Process
     { ...record, directory, ...(node ? { node: { ...node, dataDir: path, dataDirs } } : { path }) },
     env,
   );
-  removeInstanceRecord(record.directory, env);
+  removeInstanceRecords([record], env);
 }
 
 /** True while a node has a process registry entry, which may be from another machine or container. */
@@ -225,11 +210,7 @@ export function syncInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelect
   const running = startedNodes(env);
   for (const node of running) adoptNode(node, env);
   syncUptimes(env, running);
-  const all = localInstances(env, selection);
-  const directories = new Set(all.flatMap(({ nodes }) => nodes.map(({ directory }) => directory)));
-  const names = new Set(withNamedNodes(all).map(({ name }) => name));
-  const listed = recordSummaries(env).filter(({ name, directory }) => directories.has(directory) || names.has(name));
-  const records = new Map(readInstanceRecords(env, listed).map((record) => [record.directory, record]));
+  const { instances: all, records } = readInstances(env, selection);
   for (const instance of all)
     for (const cluster of clustersOf(instance))
       syncCluster(instance, cluster, records.get(cluster.layout.directory), env);

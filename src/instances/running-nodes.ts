@@ -42,7 +42,7 @@ import {
   type ProcessIdentity,
 } from '../common/base/system/processes/process-identity.ts';
 import { fieldsFromCluster, fieldsFromDataDir, findLegacyNodes, type LegacyNode } from './legacy-nodes.ts';
-import { FEW_RECORDS, mayRun, recordSummaries } from './record-index.ts';
+import { mayRun, recordSummaries } from './record-index.ts';
 
 /** A node that runs on this machine, described by the entry that its own process wrote. */
 export interface RunningNode extends ProcessIdentity {
@@ -241,16 +241,12 @@ export function startedNodes(env: NodeJS.ProcessEnv): RunningNode[] {
   // A broker of 0.5.0 that was started with another TMPDIR has only its record.
   const summaries = recordSummaries(env);
   const isUnknown = ({ pid }: { readonly pid: number }): boolean => !nodes.some((known) => known.pid === pid);
-  for (const { file } of summaries.filter((each) => each.process && isUnknown(each.process) && mayRun(each))) {
+  for (const { file } of mayRun(summaries).filter((each) => each.process && isUnknown(each.process))) {
     const { node } = readObject<{ node: RunningNode }>(join(defaultDirectory('instances', env) ?? '', file));
     if (isNodeEntry(node) && node.isStarting !== true && isUnknown(node) && isStillRunning(node)) nodes.push(node);
   }
-  const clusters = summaries
-    .filter(({ kind }) => kind !== 'broker')
-    .slice(0, FEW_RECORDS)
-    .map(({ directory }) => directory);
   const completePids = nodes.flatMap(({ pid, dataDir }) => (dataDir === undefined ? [] : pid));
-  const legacyNodes = findLegacyNodes(env, clusters, completePids);
+  const legacyNodes = findLegacyNodes(env, summaries, completePids);
   // The entries of releases before 0.3.0 lack the data directory.
   const completed = (node: RunningNode): RunningNode => ({
     ...legacyNodes.find(({ pid }) => pid === node.pid),

@@ -4,10 +4,10 @@ import { dirname } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { startBroker } from '../../src/index.ts';
 import { withNamedNodes } from '../../src/instances/instance.ts';
-import { findInstanceRecord } from '../../src/instances/instance-records.ts';
+import { findInstanceRecord, writeInstanceRecord } from '../../src/instances/instance-records.ts';
 import { localInstances, newestInstances, RUNNING } from '../../src/instances/instances.ts';
 import { planBroker } from '../../src/instances/lifecycle/broker-plan.ts';
-import { FEW_RECORDS, recordSummaries } from '../../src/instances/record-index.ts';
+import { changeRecords, FEW_RECORDS, recordSummaries } from '../../src/instances/record-index.ts';
 import { ottla } from '../support/ottla.ts';
 import { IS_WINDOWS } from '../support/system.ts';
 import { DataHome, remove, write } from './data-home.ts';
@@ -94,6 +94,20 @@ test.for<[string, (index: string) => unknown]>([
   }
   remove(file);
   expect(recordSummaries(home.env)).toHaveLength(FEW_RECORDS + 1);
+});
+
+test('a change of one record does not hide those of other processes, before it or at the same time', () => {
+  const home = new DataHome();
+  const [old, removed] = [home.addBroker('old'), home.addBroker('removed')];
+  addOldBrokers(home);
+  const latest = home.addBroker('latest', { entry: { startedAtMs: Date.now() + 60_000 } });
+  const move = ({ file, record, node }: typeof old, port: number) =>
+    replace(file, { ...record, node: { ...node, ports: [port] } });
+  move(old, 7005);
+  changeRecords(dirname(old.file), () => [move(latest, 7005), remove(removed.file)]);
+  expect([namesOn(7005, home), recordSummaries(home.env).length]).toEqual([['latest', 'old'], FEW_RECORDS + 3]);
+  writeInstanceRecord({ ...old.record, node: { ...old.node, ports: [7006] } }, home.env);
+  expect(namesOn(7006, home)).toEqual(['old']);
 });
 
 test('a damaged record that is repaired in place is found again', () => {

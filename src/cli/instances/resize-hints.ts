@@ -3,18 +3,16 @@
  * existing topics.
  */
 
-import { existsSync } from 'node:fs';
-import { basename } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
 import { attempt } from '../../common/base/errors.ts';
 import { realDirectory } from '../../common/base/system/files/real-directory.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
 import { DEFAULT_BROKER, DEFAULT_CLUSTER, instanceLabel, isAlive, isEphemeral } from '../../instances/instance.ts';
-import { listDirectory } from '../../instances/instance-records.ts';
 import { localInstances, RUNNING } from '../../instances/instances.ts';
 import { portOfAddress } from '../../instances/nodes.ts';
 import { profileNames, selectedProfile } from '../../instances/profile-directory.ts';
-import { FEW_RECORDS } from '../../instances/record-index.ts';
+import { FEW_RECORDS, recordSummaries } from '../../instances/record-index.ts';
 import { syncInstances } from '../../instances/registry.ts';
 import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
@@ -120,11 +118,11 @@ export function moreBrokersHint(clusterId: string | null, factor: number, env: N
   return resizeHint(instance, factor, env);
 }
 
-/** True when an instance has a partition of a topic that is not internal. */
-function hasTopics({ nodes }: LocalInstance): boolean {
-  const entries = nodes.flatMap(({ dataDirs }) => dataDirs.flatMap(listDirectory));
-  return entries.some((path) => /^(?!__|_schemas-).+-\d+$/.test(basename(path)));
-}
+/** True when a data directory has a partition of a topic that is not internal. */
+const containsTopics = (dataDir: string): boolean =>
+  (attempt(() => readdirSync(dataDir)) ?? []).some((name) => /^(?!__|_schemas-).+-\d+$/.test(name));
+
+const hasTopics = ({ nodes }: LocalInstance): boolean => nodes.some(({ dataDirs }) => dataDirs.some(containsTopics));
 
 /**
  * A hint about a stopped instance with topics that used the same address as the running one; undefined when there is
@@ -138,11 +136,11 @@ export function previousTopicsHint(
   if (current?.bootstrapServers === undefined) return undefined;
   const addresses = current.bootstrapServers;
   const ports = addresses.split(',').map(portOfAddress);
-  const all = localInstances(env, {
-    names: [attempt(() => selectedProfile(env))],
-    where: (summary) => summary.ports.some((port) => ports.includes(port)),
-    limit: FEW_RECORDS,
-  });
+  const names = recordSummaries(env)
+    .filter((summary) => ports.some((port) => summary.ports.includes(port ?? 0)))
+    .slice(0, FEW_RECORDS)
+    .flatMap(({ name, kind, directory }) => (kind !== 'broker' || containsTopics(directory) ? name : []));
+  const all = localInstances(env, { names: [...names, attempt(() => selectedProfile(env))] });
   const previous = all.find(
     (other) =>
       !other.isRunning &&

@@ -48,7 +48,7 @@ export async function startedResult(
   io: CommandContext,
   info: StartupInfo | undefined,
 ): Promise<CommandResult<StartedEvent>> {
-  const instance = getInstanceByName(name, localInstances(io.env));
+  const instance = getInstanceByName(name, localInstances(io.env, { names: [name] }));
   const { clientAccess, registryUrl, containers } = await connectionDetails(instance, info, io);
   const status = statusOf(instance);
   const { bootstrapServers, url, commandConfig } = status;
@@ -86,5 +86,5 @@ export async function startedResult(
 /** The brokers of a ZooKeeper-style cluster take the instance name of the controller that they have joined. */
 export function currentInstanceName({ name, kind, directory }: LocalInstance, { env }: CommandContext): string {
   const isOwner = ({ nodes }: LocalInstance): boolean => nodes.some((node) => node.directory === directory);
-  return (kind === 'cluster' && localInstances(env).find(isOwner)?.name) || name;
+  return (kind === 'cluster' && localInstances(env, { directories: [directory] }).find(isOwner)?.name) || name;
 }

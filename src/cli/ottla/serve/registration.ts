@@ -161,7 +161,7 @@ export class LocalNodeRegistration {
     const entry = this.#entryOf(broker, { isStarting: true });
     // The start may still fail, and `ottla purge` must find the new data then.
     if (record !== undefined && previous?.node?.clusterId !== broker.clusterId)
-      writeInstanceRecord({ ...record, node: entry, start: previous?.start ?? this.#lastStart() }, env);
+      writeInstanceRecord({ ...record, node: entry, start: previous?.start ?? this.#lastStart() }, env, false);
     // A node that waits for its controllers is not announced, and it must be possible to stop it all the same.
     const { quorumVoters, quorumBootstrapServers } = broker.node;
     if (quorumVoters.length + quorumBootstrapServers.length > 0 || this.#options.seed !== undefined || entry.zooKeeper)
