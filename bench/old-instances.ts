@@ -77,6 +77,8 @@ function round(home: string): Record<string, number> {
       if (args.length > 0) continue;
       measure('ottla topics', () => ottla(home, 'topics'));
       measure('ottla topics --profile NAME', () => ottla(home, 'topics', '--profile', name));
+      ottla(home, 'topics', 'create', 'orders');
+      measure('ottla topics delete', () => ottla(home, 'topics', 'delete', 'orders'));
     } finally {
       ottla(home, 'purge', name, '--yes');
     }

@@ -62,10 +62,12 @@ function possibleRivals(running: readonly LocalCluster[], env: NodeJS.ProcessEnv
 
 /** No list has these, and the next lifecycle command removes their records. */
 function deadEphemeralBrokers(env: NodeJS.ProcessEnv): LocalInstance[] {
-  const summaries = recordSummaries(env).filter((summary) => summary.isEphemeral && !mayRun(summary));
-  return readInstanceRecords(env, summaries).map(({ name, directory, node }) =>
-    instanceOf(name, 'broker', [readNode(directory, node)]),
-  );
+  const ephemeral = recordSummaries(env).filter(({ isEphemeral }) => isEphemeral);
+  const alive = mayRun(ephemeral);
+  return readInstanceRecords(
+    env,
+    ephemeral.filter((each) => !alive.includes(each)),
+  ).map(({ name, directory, node }) => instanceOf(name, 'broker', [readNode(directory, node)]));
 }
 
 /** Leaves out those whose data is gone. */

@@ -275,22 +275,3 @@ export function readInstances(
 export function localInstances(env: NodeJS.ProcessEnv, selection?: InstanceSelection): LocalInstance[] {
   return readInstances(env, selection).instances;
 }
-
-/** The stopped and running instances that have a matching record, most recently started first. They are read on demand. */
-export function* newestInstances(
-  env: NodeJS.ProcessEnv,
-  where: (summary: RecordSummary) => boolean,
-): Generator<LocalInstance> {
-  const summaries = recordSummaries(env).filter(where);
-  const seen = new Set<string>();
-  for (let start = 0; start < summaries.length; start = 4 * start + 4) {
-    const batch = summaries.slice(start, 4 * start + 4);
-    const files = new Set(batch.map(({ file }) => file));
-    const instances = localInstances(env, { where: ({ file }) => files.has(file) });
-    const byDirectory = new Map(instances.flatMap((each) => each.nodes.map(({ directory }) => [directory, each])));
-    for (const { directory } of batch) {
-      const instance = byDirectory.get(realDirectory(directory));
-      if (instance !== undefined && !seen.has(instance.name) && seen.add(instance.name)) yield instance;
-    }
-  }
-}

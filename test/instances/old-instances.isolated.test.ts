@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { startBroker } from '../../src/index.ts';
 import { withNamedNodes } from '../../src/instances/instance.ts';
 import { findInstanceRecord, writeInstanceRecord } from '../../src/instances/instance-records.ts';
-import { localInstances, newestInstances, RUNNING } from '../../src/instances/instances.ts';
+import { localInstances, RUNNING } from '../../src/instances/instances.ts';
 import { planBroker } from '../../src/instances/lifecycle/broker-plan.ts';
 import { changeRecords, FEW_RECORDS, recordSummaries } from '../../src/instances/record-index.ts';
 import { ottla } from '../support/ottla.ts';
@@ -49,7 +49,9 @@ function crowdedHome(): DataHome {
 }
 
 const namesOn = (port: number, { env }: DataHome): string[] =>
-  [...newestInstances(env, ({ ports }) => ports.includes(port))].map(({ name }) => name);
+  localInstances(env, { where: ({ ports }) => ports.includes(port) }).flatMap(({ name, nodes }) =>
+    nodes.some(({ ports }) => ports.includes(port)) ? name : [],
+  );
 
 test('a start and a client command touch no more files with further old instances', async () => {
   await using broker = await startBroker();
@@ -64,6 +66,8 @@ test('a start and a client command touch no more files with further old instance
     planBroker({ dataDir: 'new' }, home.context());
     for (const line of [
       'topics',
+      'status',
+      'start shop',
       'topics --profile shop',
       `kafka-topics --list --bootstrap-server ${bootstrapServers}`,
     ])

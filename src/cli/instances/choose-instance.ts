@@ -1,19 +1,14 @@
 /** Applies `current-instance.ts` to a lifecycle command: finds the instance that it acts on, and asks or announces. */
 import { attempt } from '../../common/base/errors.ts';
 import { closestName } from '../../common/base/text/closest.ts';
+import { shortList } from '../../common/base/text/counts.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { hintText, joinMessages, type Message, safeMessage } from '../../common/base/text/hint.ts';
 import { actionFor, type Candidate, currentInstance } from '../../instances/current-instance.ts';
 import { downClusters } from '../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import {
-  clustersOf,
-  hasProcessOf,
-  instanceLabel,
-  isStaleInstance,
-  KIND_TEXT,
-  withNamedNodes,
-} from '../../instances/instance.ts';
+import { clustersOf, hasProcessOf, instanceLabel, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
+import { localInstances } from '../../instances/instances.ts';
 import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import { runningClusters } from '../../instances/running-clusters.ts';
 import { type CommandContext, isSignalExitCode } from '../framework/context.ts';
@@ -23,8 +18,19 @@ import { printOnce } from '../framework/warnings.ts';
 import { reportError } from '../runner/run-command.ts';
 import { targetText } from '../targeting/local-default.ts';
 import { canPrompt, promptChoice } from '../terminal/terminal.ts';
+import {
+  findInstance,
+  instancesFor,
+  likeliestInstances,
+  otherSelectedInstance,
+  selectedInstance,
+} from './instance-lookup.ts';
 
-const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
+const namesOf = (instances: readonly LocalInstance[]): string =>
+  shortList(
+    instances.map(({ name }) => name),
+    20,
+  );
 
 export function noInstanceError(): CommandError {
   const hint = hintText`Start a broker with: [[ottla start]]`;
@@ -36,10 +42,9 @@ export function noInstanceError(): CommandError {
  * @param customHint replaces the list of all instances in that error
  */
 export function getInstanceByName(name: string, all: readonly LocalInstance[], customHint?: Message): LocalInstance {
-  const known = withNamedNodes(all);
-  const found = known.find((instance) => instance.name === name);
+  const found = findInstance(name, all);
   if (found !== undefined) return found;
-  const names = known.map((instance) => instance.name);
+  const names = withNamedNodes(all).map((instance) => instance.name);
   const nearest = name === '' ? undefined : closestName(name, names);
   const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
   const fallbackHint = isNodeId
@@ -49,22 +54,6 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
     nearest === undefined || isNodeId ? fallbackHint : joinMessages([`Did you mean ${nearest}?`, customHint], ' ');
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
   throw new CommandError('NOT_FOUND', message, { hint, outcome: 'refused' });
-}
-
-/** The instance of OTTLA_PROFILE or `ottla profile use`; undefined for a remote profile. Throws TextError when that is unreadable. */
-export function selectedInstance(all: readonly LocalInstance[], env: NodeJS.ProcessEnv): LocalInstance | undefined {
-  const name = selectedProfile(env);
-  return withNamedNodes(all).find((instance) => instance.name === name);
-}
-
-/** The selected instance, unless it is `target` or one of its members. */
-export function otherSelectedInstance(
-  target: LocalInstance | undefined,
-  all: readonly LocalInstance[],
-  env: NodeJS.ProcessEnv,
-): LocalInstance | undefined {
-  const selected = selectedInstance(all, env);
-  return withNamedNodes(target ? [target] : []).some(({ name }) => name === selected?.name) ? undefined : selected;
 }
 
 /** Prints which instance was chosen implicitly. On a terminal, the selected one and the only running one go without saying. */
@@ -82,7 +71,7 @@ export async function announceInstance(
   await io.stderr.drained();
 }
 
-interface InstanceSelection {
+interface InstanceRequest {
   /** The names on the command line. */
   readonly names: readonly string[];
   readonly all: readonly LocalInstance[];
@@ -108,28 +97,28 @@ export const canAsk = (io: CommandContext): boolean => canPrompt(io) && io.outpu
 
 /** The selected instance comes first, so that it is the prompt's default. */
 async function promptForInstance(
-  selection: Pick<InstanceSelection, 'all' | 'candidates' | 'question'>,
+  request: Pick<InstanceRequest, 'all' | 'candidates' | 'question'>,
   env: NodeJS.ProcessEnv,
 ): Promise<LocalInstance[]> {
-  const selected = selectedInstance(selection.all, env);
+  const selected = selectedInstance(request.all, env);
   const isSelected = ({ name }: LocalInstance): boolean => name === selected?.name;
-  const candidates = selection.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
+  const candidates = request.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
   const width = Math.max(...candidates.map(({ name }) => name.length));
   const lines = candidates.map(({ name, kind, isRunning, bootstrapServers = 'no port for clients' }) =>
     safeLine(`${name.padEnd(width)}  ${KIND_TEXT[kind]}, ${isRunning ? `on ${bootstrapServers}` : 'stopped'}`),
   );
   if (candidates.some(isSelected)) lines[0] += ' (selected)';
-  const chosen = await promptChoice(selection.question, lines);
+  const chosen = await promptChoice(request.question, lines);
   return candidates.filter((_, i) => lines[i] === chosen);
 }
 
 function selectionMismatchError(
   selected: LocalInstance,
   target: LocalInstance,
-  selection: InstanceSelection,
+  request: InstanceRequest,
   io: CommandContext,
 ) {
-  const { accepts = () => true, commandFor = (name) => `${io.name} ${name}` } = selection;
+  const { accepts = () => true, commandFor = (name) => `${io.name} ${name}` } = request;
   const origin = selectionOrigin(io.env);
   const [first = '', second] = [selected, target].filter(accepts).map(({ name }) => commandFor(name));
   const message = `${instanceLabel(selected)} is selected (${origin}), but this command would act on ${instanceLabel(target)}`;
@@ -159,7 +148,7 @@ function goneSelectionError(name: string, { env }: CommandContext): CommandError
 const UNRANKED: Candidate = { portClaim: 'none', sinceMs: 0, startedAtMs: undefined };
 
 function choiceOf(
-  { names: [named], all, candidates, followsSelection, isReadOnly }: InstanceSelection,
+  { names: [named], all, candidates, followsSelection, isReadOnly }: InstanceRequest,
   io: CommandContext,
 ) {
   const running = named === undefined ? runningClusters(io.env) : [];
@@ -180,14 +169,11 @@ function choiceOf(
  * prompts. Throws CommandError for an unknown name, when it cannot prompt, and when the command would delete one
  * instance while the user has selected another.
  */
-export async function chooseInstances(
-  selection: InstanceSelection,
-  io: CommandContext,
-): Promise<readonly LocalInstance[]> {
-  const { names, all, candidates, preferred, question } = selection;
-  const choice = choiceOf(selection, io);
+export async function chooseInstances(request: InstanceRequest, io: CommandContext): Promise<readonly LocalInstance[]> {
+  const { names, all, candidates, preferred, question } = request;
+  const choice = choiceOf(request, io);
   if (choice?.reason === 'named') return [...new Set(names)].map((name) => getInstanceByName(name, all));
-  let target = selection.isReadOnly ? preferred : undefined;
+  let target = request.isReadOnly ? preferred : undefined;
   if (choice === undefined || 'name' in choice) {
     target = choice && selectedInstance(all, io.env);
     if (target === undefined && choice !== undefined && candidates.length > 0)
@@ -206,25 +192,16 @@ export async function chooseInstances(
     target = action === 'use' ? ranked[0] : preferred;
     if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
   }
-  const other = selection.isDestructive ? otherSelectedInstance(target, all, io.env) : undefined;
-  if (other !== undefined) throw selectionMismatchError(other, target, selection, io);
+  const other = request.isDestructive ? otherSelectedInstance(target, all, io.env) : undefined;
+  if (other !== undefined) throw selectionMismatchError(other, target, request, io);
   await announceInstance(target, all, io);
   return [target];
 }
 
-/** Excludes instances whose data is gone, unless there are no others. */
-export function preferInstancesWithData(all: readonly LocalInstance[]): readonly LocalInstance[] {
-  return all.every(isStaleInstance) ? all : all.filter((instance) => !isStaleInstance(instance));
-}
-
 /** The instance of `status` and `logs`. Unless one is named or selected, it is the one that other commands connect to. */
-export async function chooseInstanceToInspect(
-  names: readonly string[],
-  all: readonly LocalInstance[],
-  io: CommandContext,
-): Promise<LocalInstance> {
-  const running = all.filter(({ isRunning }) => isRunning);
-  const candidates = running.length === 1 ? running : preferInstancesWithData(all);
+export async function chooseInstanceToInspect(names: readonly string[], io: CommandContext): Promise<LocalInstance> {
+  const all = instancesFor(names, io.env, localInstances);
+  const candidates = likeliestInstances(all);
   const isAmbiguous = names.length === 0 && candidates.length > 1;
   const [preferred] = isAmbiguous
     ? await (await import('../targeting/target-instances.ts')).targetInstances(all, io)

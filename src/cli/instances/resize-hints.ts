@@ -18,7 +18,7 @@ import { isBroker } from '../../local/cluster/layout.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { sharesAddress } from '../targeting/local-default.ts';
-import { otherSelectedInstance, selectedInstance } from './choose-instance.ts';
+import { otherSelectedInstance, selectedInstance } from './instance-lookup.ts';
 import { otherTargetHint, printMovedTarget } from './start-notices.ts';
 
 const DEFAULT_ADDRESS = 'localhost:9092';

@@ -8,7 +8,7 @@ import { type LocalCluster, runningClusters } from '../../instances/running-clus
 import type { CommandContext } from '../framework/context.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { clusterText, nameOfCluster, targetText } from '../targeting/local-default.ts';
-import { otherSelectedInstance } from './choose-instance.ts';
+import { otherSelectedInstance } from './instance-lookup.ts';
 
 /** The running clusters, the default target first; none unless commands have to choose among several. */
 async function competingClusters(io: CommandContext): Promise<readonly LocalCluster[]> {

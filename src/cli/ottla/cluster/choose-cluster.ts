@@ -12,12 +12,8 @@ import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { requireDefaultDirectory } from '../../../local/cluster/layout.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import {
-  announceInstance,
-  chooseInstances,
-  getInstanceByName,
-  selectedInstance,
-} from '../../instances/choose-instance.ts';
+import { announceInstance, chooseInstances, getInstanceByName } from '../../instances/choose-instance.ts';
+import { instancesFor, selectedInstance, someInstances } from '../../instances/instance-lookup.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { canPrompt } from '../../terminal/terminal.ts';
 import { execDirectory } from './inside-exec.ts';
@@ -51,7 +47,9 @@ function wrongInstanceKindError(instance: LocalInstance): CommandError {
 
 function namedDirectory(name: string, { dataDir, effect }: ClusterSelector, io: CommandContext): string {
   const instance =
-    effect === 'create' || name === DEFAULT_CLUSTER ? undefined : getInstanceByName(name, localInstances(io.env));
+    effect === 'create' || name === DEFAULT_CLUSTER
+      ? undefined
+      : getInstanceByName(name, instancesFor([name], io.env, localInstances));
   if (instance !== undefined && !isManagedCluster(instance)) throw wrongInstanceKindError(instance);
   return directoryOfCluster(name, dataDir, createLifecycleContext(io));
 }
@@ -59,7 +57,7 @@ function namedDirectory(name: string, { dataDir, effect }: ClusterSelector, io: 
 /** The default cluster, unless the user picks another at a prompt, or has selected one and the command is read-only. */
 async function unnamedDirectory({ args, effect }: ClusterSelector, io: CommandContext): Promise<string> {
   const defaultDir = requireDefaultDirectory('cluster', io.env);
-  const all = localInstances(io.env);
+  const all = localInstances(io.env, effect === 'create' ? someInstances([], io.env) : undefined);
   const clusters = all.filter(isManagedCluster);
   const preferred = clusters.find(({ directory }) => directory === realDirectory(defaultDir));
   const selected = selectedInstance(all, io.env);

@@ -31,7 +31,8 @@ export const SERVICES_ARGUMENT = { '[services...]': 'Service names (default: all
  */
 async function announceProject({ io, project }: ComposeContext): Promise<void> {
   const { localInstances } = await import('../../../instances/instances.ts');
-  const { announceInstance, otherSelectedInstance } = await import('../../instances/choose-instance.ts');
+  const { announceInstance } = await import('../../instances/choose-instance.ts');
+  const { otherSelectedInstance } = await import('../../instances/instance-lookup.ts');
   const ids = project.clusters().map(({ spec }) => spec.clusterId);
   const { selectionOf } = await import('./context.ts');
   const all = localInstances(io.env, { ...selectionOf(project), names: [selectedProfile(io.env)] });

@@ -1,7 +1,6 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
-import { localInstances } from '../../../instances/instances.ts';
 import type { NodeLog } from '../../../instances/lifecycle/status.ts';
 import { logFilesOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -25,7 +24,7 @@ function logReaders({ name, kind }: LocalInstance, all: readonly NodeLog[], { ou
 }
 
 export async function logs(names: readonly string[], options: LogOptions, io: CommandContext): Promise<undefined> {
-  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
+  const instance = await chooseInstanceToInspect(names, io);
   const logFiles = logFilesOf(instance);
   const runningNote = instance.isRunning ? '; it prints only where it was started' : '';
   const reason = instance.isMissing ? `; its directory is missing: ${safeLine(instance.directory)}` : runningNote;

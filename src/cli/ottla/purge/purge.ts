@@ -13,6 +13,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
 import { chooseInstances, forEachInstance, noInstanceError } from '../../instances/choose-instance.ts';
+import { instancesFor } from '../../instances/instance-lookup.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { canPrompt, confirmDeletion } from '../../terminal/terminal.ts';
 
@@ -54,10 +55,7 @@ async function purgeOne(instance: LocalInstance, io: CommandContext): Promise<Co
 }
 
 export async function purge(names: readonly string[], yes: boolean, io: CommandContext): Promise<CommandResult<never>> {
-  const named = names.length > 0 ? syncInstances(io.env, { names }) : [];
-  // A prompt and the error for an unknown name need all instances.
-  const isKnown = names.length > 0 && names.every((name) => withNamedNodes(named).some((each) => each.name === name));
-  const all = isKnown ? named : syncInstances(io.env);
+  const all = names.length > 0 ? instancesFor(names, io.env) : syncInstances(io.env);
   const chosen = await chooseInstances(
     { names, all, candidates: all, question: 'Select an instance to remove', isDestructive: true },
     io,

@@ -1,18 +1,12 @@
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel, isEphemeral } from '../../../instances/instance.ts';
 import { restartInstance } from '../../../instances/lifecycle/start.ts';
-import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import {
-  canAsk,
-  chooseInstances,
-  forEachInstance,
-  noInstanceError,
-  preferInstancesWithData,
-} from '../../instances/choose-instance.ts';
+import { canAsk, chooseInstances, forEachInstance, noInstanceError } from '../../instances/choose-instance.ts';
+import { instancesFor, likeliestInstances } from '../../instances/instance-lookup.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { printMovedTarget } from '../../instances/start-notices.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
@@ -46,9 +40,8 @@ export async function restart(
   options: RestartOptions,
   io: CommandContext,
 ): Promise<CommandResult<never>> {
-  const all = syncInstances(io.env);
-  const running = all.filter(({ isRunning }) => isRunning);
-  const candidates = running.length > 0 ? running : preferInstancesWithData(all);
+  const all = instancesFor(names, io.env);
+  const candidates = likeliestInstances(all);
   const chosen = await chooseInstances(
     { names, all, candidates, question: 'Select an instance to restart', followsSelection: true },
     io,

@@ -26,7 +26,8 @@ import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import { type CommandContext, isSignalExitCode } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { type CommandResult, printResult } from '../../framework/render.ts';
-import { canAsk, getInstanceByName, selectedInstance } from '../../instances/choose-instance.ts';
+import { canAsk, getInstanceByName } from '../../instances/choose-instance.ts';
+import { findInstance, instancesFor, selectedInstance, someInstances } from '../../instances/instance-lookup.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartHints } from '../../instances/resize-hints.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
@@ -162,9 +163,16 @@ export async function start(
   { name: nameOption, detach: _, create, ...flags }: Flags & { readonly create?: true },
   io: CommandContext,
 ): Promise<CommandResult<StartedEvent>> {
-  const all = syncInstances(io.env);
   const names = [...new Set([...args, ...(nameOption === undefined ? [] : [nameOption])])];
   const clusterFlag = firstUnsupportedFlag('serve', flags);
+  // Only a name that may be a typo needs all instances.
+  const all =
+    names.length > 0 && !create && clusterFlag === undefined
+      ? instancesFor(names, io.env)
+      : syncInstances(io.env, {
+          ...someInstances(names, io.env),
+          directories: [flags.dataDir && resolve(io.cwd, flags.dataDir)],
+        });
   if (clusterFlag !== undefined && names.length > 1)
     throw usageError(`${clusterFlag} is for one cluster`, 'Give one name, or none.');
   if (create && names.length > 1) throw usageError('--create is for one instance', 'Give one name.');
@@ -197,7 +205,9 @@ export async function start(
     announceIfNew('broker', name, all, io);
     return resultOfStart(name, announcement.ready.wasRunning === true, announcement, io);
   }
-  const chosen = names.map((name) => getInstanceByName(name, all, creationHint(name, names, io)));
+  const chosen = names.map(
+    (name) => findInstance(name, all) ?? getInstanceByName(name, all, creationHint(name, names, io)),
+  );
   let exitCode = 0;
   // The voters of one KRaft cluster wait for each other, so they start together.
   for (const peers of groupBy(chosen, ({ clusterId, name }) => clusterId ?? name).values()) {

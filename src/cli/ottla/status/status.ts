@@ -1,6 +1,5 @@
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
-import { localInstances } from '../../../instances/instances.ts';
 import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
 import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -41,7 +40,7 @@ function pipedNodes({ kind, nodes }: InstanceStatus): string {
 }
 
 export async function status(names: readonly string[], io: CommandContext): Promise<CommandResult<InstanceStatus>> {
-  const instance = await chooseInstanceToInspect(names, localInstances(io.env), io);
+  const instance = await chooseInstanceToInspect(names, io);
   const json = statusOf(instance);
   return {
     json,

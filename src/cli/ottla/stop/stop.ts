@@ -9,6 +9,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { CommandResult } from '../../framework/render.ts';
 import { chooseInstances, forEachInstance } from '../../instances/choose-instance.ts';
+import { instancesFor } from '../../instances/instance-lookup.ts';
 import { createLifecycleContext } from '../../instances/lifecycle-context.ts';
 import { stoppedText } from '../../instances/stopped-text.ts';
 
@@ -33,7 +34,7 @@ export async function stop(
   io: CommandContext,
 ): Promise<CommandResult<StoppedEvent>> {
   if (isAll && names.length > 0) throw usageError('--all cannot be used with a name');
-  const all = syncInstances(io.env);
+  const all = isAll ? syncInstances(io.env) : instancesFor(names, io.env);
   const candidates = all.filter(({ isRunning }) => isRunning);
   const chosen = isAll
     ? candidates
