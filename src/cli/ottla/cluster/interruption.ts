@@ -3,7 +3,7 @@ import type { CommandContext } from '../../framework/context.ts';
 
 const POLL_INTERVAL_MS = 100;
 
-interface Interruption {
+export interface Interruption {
   /** Resolves at Ctrl-C. */
   readonly interrupted: Promise<undefined>;
   isInterrupted(): boolean;

@@ -35,9 +35,9 @@ import { selectServices } from '../../../local/compose/project/selection.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { CommandError } from '../../framework/error.ts';
-import { messageText, printResult } from '../../framework/render.ts';
+import { type CommandResult, messageText, printResult } from '../../framework/render.ts';
 import { printMovedTarget } from '../../instances/start-notices.ts';
-import { interruptible } from '../cluster/interruption.ts';
+import { type Interruption, interruptible } from '../cluster/interruption.ts';
 import { printNotes, readyJson } from '../cluster/print.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
 import { composeContainers } from './containers.ts';
@@ -84,40 +84,40 @@ export async function up(context: ComposeContext, services: readonly string[], o
   const { io, project } = context;
   // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
   // running.
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async () => {
-    const clusters = await cancellable(context.lifecycle, {
+  await interruptible(io, SHUTDOWN_WAIT_REASON, async (interruption) => {
+    const { clusters, results } = await cancellable(context.lifecycle, {
       start: (isCancelled) =>
         withLauncherLock(project.directory, io.clock, isCancelled, () =>
           startAll(context, services, options, isCancelled),
         ),
-      undo: (started) => Promise.all(started.map(({ cluster }) => cluster.stop())),
+      undo: (started) => Promise.all(started.clusters.map(({ cluster }) => cluster.stop())),
       message: 'interrupted; the brokers are stopped again',
     });
+    for (const result of results) await printResult(io, result);
     if (io.output === 'text') await printMovedTarget(io);
     if (!options.detach && !options.wait && options.start !== false && clusters.length > 0)
-      await superviseInForeground(context, clusters);
+      await superviseInForeground(context, clusters, interruption);
   });
 }
 
 /** Prints the output of the brokers until none is running or until Ctrl-C, which stops them. */
-async function superviseInForeground({ io }: ComposeContext, clusters: readonly ProjectCluster[]): Promise<void> {
+async function superviseInForeground(
+  { io }: ComposeContext,
+  clusters: readonly ProjectCluster[],
+  { isInterrupted, sleep }: Interruption,
+): Promise<void> {
   const nodes = allNodes(clusters);
   const logs = logsOf(nodes, true);
   for (const log of logs) log.read();
   if (io.terminal.stdout) await printResult(io, { text: 'Ctrl-C stops them; up -d leaves them running' });
-  await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted, sleep }) => {
-    for (let running = nodes.filter(isRunning); !isInterrupted(); await sleep()) {
-      const before = running;
-      running = nodes.filter(isRunning);
-      if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
-      for (const { service } of before.filter((node) => !running.includes(node)))
-        printNotes(
-          io,
-          hintText`${service} has ended; to start it again: [[ottla compose start ${shellWord(service)}]]`,
-        );
-      if (running.length === 0) throw new CommandError('INSTANCE_ERROR', 'all brokers have stopped');
-    }
-  });
+  for (let running = nodes.filter(isRunning); !isInterrupted(); await sleep()) {
+    const before = running;
+    running = nodes.filter(isRunning);
+    if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
+    for (const { service } of before.filter((node) => !running.includes(node)))
+      printNotes(io, hintText`${service} has ended; to start it again: [[ottla compose start ${shellWord(service)}]]`);
+    if (running.length === 0) throw new CommandError('INSTANCE_ERROR', 'all brokers have stopped');
+  }
   printNotes(io, 'stopping ... (Ctrl-C again kills them)');
   const stopped = Promise.all(clusters.map(({ cluster }) => cluster.stop()));
   if (await interruptible(io, undefined, ({ interrupted }) => Promise.race([stopped, interrupted]))) return;
@@ -201,7 +201,7 @@ async function startAll(
   services: readonly string[],
   options: UpOptions,
   isCancelled: () => boolean,
-): Promise<ProjectCluster[]> {
+): Promise<{ clusters: ProjectCluster[]; results: CommandResult[] }> {
   const { io, project } = context;
   const fullFile = requireFile(context);
   const instance = instanceOfProject(context);
@@ -239,7 +239,7 @@ async function startAll(
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, { newClusters: directories });
   const init = await runScripts().catch((error: unknown) => (isCancelled() ? undefined : Promise.reject(error)));
-  if (init === undefined || isCancelled()) return clusters;
+  if (init === undefined || isCancelled()) return { clusters, results: [] };
   const grants = options.start === false ? [] : await applyGrants(init, fullFile, project.clusters(), isCancelled);
   const topics = await createMissingTopics(init, project.clusters());
   if (init.grants.length + init.configs.length > 0)
@@ -257,16 +257,16 @@ async function startAll(
     warnAll(io, warningsOf(clusters));
   }
   printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
-  for (const { projectCluster, wasRunning } of started) {
+  const results = started.map(({ projectCluster, wasRunning }): CommandResult => {
     const containers = composeContainers(projectCluster, file, init.skippedServices);
     const json = readyJson(projectCluster.cluster, containers?.addresses);
     const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
     const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, containers?.text ?? '');
-    await printResult(io, options.start === false && !wasRunning ? { json, text } : { json, view });
-  }
-  if (topics.created.length > 0) await printResult(io, { text: `topics created: ${topics.created.join(', ')}` });
-  if (!hasWork) await printResult(io, { text: 'nothing to start: ZooKeeper needs no process here' });
-  return clusters;
+    return options.start === false && !wasRunning ? { json, text } : { json, view };
+  });
+  if (topics.created.length > 0) results.push({ text: `topics created: ${topics.created.join(', ')}` });
+  if (!hasWork) results.push({ text: 'nothing to start: ZooKeeper needs no process here' });
+  return { clusters, results };
 }
 
 /** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */

@@ -129,7 +129,7 @@ test('two directories of the same name are two projects, unless the user gives a
   expect((await composeIn('a/kafka', 'up', '-d')).code).toBe(0);
   await partitionsOf('of-a');
   const second = await composeIn('b/kafka', 'up', '-d');
-  expect([second.code, second.stderr]).toEqual([0, '']);
+  expect([second.code, second.stderr]).toEqual([0, expect.stringMatching(/^Commands now use [^\n]*\n$/)]);
   expect([await topicsAt(port), await topicsAt(other)]).toEqual([['of-a'], []]);
   await composeIn('b/kafka', 'down');
   expect(await topicsAt(port)).toEqual(['of-a']);
