@@ -81,7 +81,8 @@ function hasAny(options: readonly OptionToken[], names: true | readonly string[]
 }
 
 function isDestructive({ deletesData }: ConnectionSpec, options: readonly OptionToken[], io: CommandContext): boolean {
-  if (hasAny(options, ['dry-run'])) return false;
+  // As in Kafka, the tools for groups ignore --dry-run when they delete.
+  if (hasAny(options, ['dry-run']) && !hasAny(options, ['delete', 'delete-offsets'])) return false;
   const configs = options.flatMap(({ name, value = '' }) => (/^(?:add-|delete-)?config$/.test(name) ? value : []));
   const setsRetention = hasAny(options, ['add-config-file']) || configs.some(isRetentionConfig);
   // On a terminal, a reset offers to execute.

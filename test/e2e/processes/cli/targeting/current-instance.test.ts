@@ -248,6 +248,8 @@ describe.skipIf(IS_WINDOWS)('after the owner of port 9092 has died', () => {
     ['topics empty of-shop', true],
     ['groups reset g -t of-shop --to end --yes', true],
     ['groups --reset-offsets --group g --topic of-shop --to-latest --execute', true],
+    ['groups --delete --group g --dry-run', true],
+    ['kafka-share-groups --delete-offsets --group g --topic of-shop --dry-run', true],
     ['topics alter of-shop -c max.message.bytes=999999', false],
     ['configs set max.message.bytes=999999 -t of-shop', false],
     ['configs --alter --topic of-shop --add-config max.message.bytes=999999', false],
