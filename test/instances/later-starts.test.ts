@@ -1,8 +1,11 @@
 /** Goal: a later start keeps the retention of the last one, obeys its own options, and advertises only bound listeners. */
-import { describe, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type NodeConfigs, propertyValues, variableValues } from '../../src/common/configs/node-configs.ts';
 import { clusterEnvironment } from '../../src/instances/context.ts';
 import { planBroker } from '../../src/instances/lifecycle/broker-plan.ts';
+import { withAssignedPort } from '../../src/instances/lifecycle/broker-ports.ts';
 import { brokerConfigs } from '../../src/instances/options/broker-configs.ts';
 import { configsOf, type ServeOptions } from '../../src/instances/options/broker-options.ts';
 import { Cluster } from '../../src/local/cluster/cluster.ts';
@@ -182,6 +185,13 @@ test.for(optionsAcceptedBy('cluster').filter(([name, { type }]) => type in SAMPL
   },
 );
 
+async function takenPort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
 describe('advertised listeners', () => {
   const ADVERTISED = 'advertised.listeners';
   const pair = { listeners: 'PLAINTEXT://:9600', [ADVERTISED]: 'PLAINTEXT://host:9600' };
@@ -220,6 +230,26 @@ describe('advertised listeners', () => {
     const { values } = await clusterStart({ variables }, { nodeCount: 1, options: { port } });
     expect(values[ADVERTISED]).toBe(`PLAINTEXT://127.0.0.1:${port}`);
   });
+
+  test.for(['free', 'taken'])(
+    'of a remembered variable yield to --port 0 only if the last port is not free: %s',
+    async (state) => {
+      const port = state === 'free' ? await freePort() : await takenPort();
+      const variables = variablesFor({ [ADVERTISED]: `PLAINTEXT://host:${port}` });
+      const home = new DataHome();
+      home.addBroker('shop', { variables, entry: { bootstrapServers: `host:${port}` } });
+      const plan = planBroker({ name: 'shop', extendsLastOptions: true, port: 0 }, home.context());
+      const nodes = home
+        .addCluster('lab')
+        .spec.nodes.slice(0, 1)
+        .map((node) => ({ ...node, port }));
+      const results = [
+        resultOf(configsOf(await withAssignedPort(plan), plan.context)),
+        await clusterStart({ variables, nodes }, { nodeCount: 1, options: { port: 0 } }),
+      ];
+      expect(results.map((result) => result.variables)).toEqual(results.map(() => (state === 'free' ? variables : {})));
+    },
+  );
 
   test.for([
     [1, pair, false],

@@ -87,6 +87,8 @@ export function isReadByBroker(property: string): boolean {
 
 const LISTENERS = 'listeners';
 export const ADVERTISED_LISTENERS = 'advertised.listeners';
+/** What a start changes when it moves a node to another port. */
+export const MOVED_PORT: FixedProperty = { name: ADVERTISED_LISTENERS, origin: '--port' };
 
 const lastNamed = <Property extends FixedProperty>(name: string, properties: readonly Property[]) =>
   properties.findLast((each) => each.name === name);

@@ -1,4 +1,5 @@
 /** Chooses the port of a named broker. */
+import { MOVED_PORT } from '../../common/configs/node-configs.ts';
 import { isPortFree } from '../../local/cluster/spec/ports.ts';
 import type { LifecycleContext } from '../context.ts';
 import { DEFAULT_BROKER } from '../instance.ts';
@@ -30,10 +31,13 @@ async function firstPortOf(name: string, { env }: LifecycleContext): Promise<num
 
 /** Chooses the port of a named broker whose options name none, or ask for any. It keeps its last one. */
 export async function withAssignedPort({ options, node, hasListeners, context }: BrokerPlan): Promise<ServeOptions> {
-  const { name, port } = options;
+  const { name, port, remembered } = options;
   if (name === undefined || port || (port === undefined && hasListeners)) return options;
   const last = portOfAddress(node?.entry?.bootstrapServers);
-  if (port === 0) return { ...options, assignedPort: last !== undefined && (await isPortFree(last)) ? last : 0 };
+  if (port === 0 && (last === undefined || !(await isPortFree(last)))) {
+    const moved = remembered && { ...remembered, changed: [...remembered.changed, MOVED_PORT] };
+    return { ...options, assignedPort: 0, remembered: moved };
+  }
   return {
     ...options,
     assignedPort: last ?? (name === DEFAULT_BROKER ? DEFAULT_PORT : await firstPortOf(name, context)),

@@ -147,7 +147,7 @@ async function createCluster(
     { ...spec, name: location.name ?? spec.name },
     clusterEnvironment(context),
   );
-  if (last) cluster.changedProperties = changedProperties(last, plan);
+  if (last) cluster.changedProperties = changedProperties(last, spec, plan);
   return cluster;
 }
 

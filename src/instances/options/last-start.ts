@@ -13,8 +13,8 @@ import {
   withoutVariables,
 } from '../../common/configs/env-variables.ts';
 import {
-  ADVERTISED_LISTENERS,
   changedOverrides,
+  MOVED_PORT,
   type NodeConfigs,
   usedVariablesIn,
   variableValues,
@@ -182,7 +182,7 @@ export function withLastOptions(
       changed: [
         ...shorthandProperties(options),
         ...changedOverrides(options.config, last.config),
-        ...(isMoved ? [{ name: ADVERTISED_LISTENERS, origin: '--port' }] : []),
+        ...(isMoved ? [MOVED_PORT] : []),
       ],
       hasFile: options.configFile === undefined,
     },

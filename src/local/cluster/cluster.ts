@@ -385,7 +385,7 @@ export class Cluster {
       this.#environment.random,
     );
     this.#resetsPasswords = plan.security?.users !== undefined;
-    if (!isRunning) this.changedProperties = changedProperties(this.#spec, plan);
+    if (!isRunning) this.changedProperties = changedProperties(this.#spec, spec, plan);
     if (changes.length === 0 && newPort === undefined) return [];
     if (isRunning)
       throw hintedError(

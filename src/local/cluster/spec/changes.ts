@@ -2,7 +2,7 @@ import type { Random } from '../../../common/base/random.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import { isSecretProperty } from '../../../common/base/text/secret-names.ts';
 import { variablesOfProperties } from '../../../common/configs/env-variables.ts';
-import { ADVERTISED_LISTENERS, changedOverrides, type FixedProperty } from '../../../common/configs/node-configs.ts';
+import { changedOverrides, type FixedProperty, MOVED_PORT } from '../../../common/configs/node-configs.ts';
 import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
 import { applySecurityChanges } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
@@ -77,9 +77,9 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
 }
 
 /** The properties for which a plan overrules the variables that a cluster remembers. */
-export function changedProperties(spec: ClusterSpec, { config, shorthands = [], port }: ClusterPlan): FixedProperty[] {
-  const moved = movedPort(spec, port) === undefined ? [] : [{ name: ADVERTISED_LISTENERS, origin: '--port' }];
-  return [...shorthands, ...changedOverrides(config, spec.overrides), ...moved];
+export function changedProperties(before: ClusterSpec, after: ClusterSpec, plan: ClusterPlan): FixedProperty[] {
+  const moved = movedPort(before, after.nodes.find(isBroker)?.port) === undefined ? [] : [MOVED_PORT];
+  return [...(plan.shorthands ?? []), ...changedOverrides(plan.config, before.overrides), ...moved];
 }
 
 function formatPorts(nodes: readonly NodeSpec[]): string {
