@@ -64,7 +64,7 @@ describe.for([
   ['log.retention.hours', '-1', '24'],
   ['log.retention.minutes', '61', '60'],
   ['log.retention.ms', '-5', '1000'],
-  ['log.retention.bytes', '-1', '1000'],
+  ['log.retention.bytes', '-2', '1000'],
   ['log.cleanup.policy', 'compact', 'compact,delete'],
   ['log.cleanup.policy', '', 'compact'],
   ['offsets.retention.minutes', '99999', '1'],
@@ -108,15 +108,16 @@ test('a variable does not yield if a third unit would then shorten the retention
 
 test('a stopped cluster of 0.6.0 keeps the retention of the shell, and one of a later release that of --override', () => {
   const home = new DataHome();
-  const hoursOf = ([name, hasRecord]: [string, boolean]) => {
-    const { directory, layout, spec, file } = home.addCluster(name, home.path(`ottla/clusters/${name}`));
+  const hoursOf = (name: string) => {
+    const { directory, layout, spec, file, run } = home.addCluster(name, home.path(`ottla/clusters/${name}`));
     layout.writeSpec({ ...spec, overrides: { 'log.retention.hours': '24' } });
-    if (!hasRecord) remove(file);
+    if (name !== 'new') remove(file);
+    if (name === 'running') run(1);
     home.names();
     const cluster = Cluster.open(directory, clusterEnvironment(home.context({ KAFKA_LOG_RETENTION_HOURS: '-1' })));
     return resultOf(cluster.configsOf(cluster.node(1))).values['log.retention.hours'];
   };
-  expect(Object.entries({ old: false, new: true }).map(hoursOf)).toEqual(['-1', '24']);
+  expect(['old', 'new', 'running'].map(hoursOf)).toEqual(['-1', '24', '24']);
 });
 
 test('compose up keeps a retention until the shell or the file changes it', () => {
@@ -143,6 +144,18 @@ test('a new --override beats a remembered retention in a smaller unit, and a rep
   expect(brokerStart({}, variables, { config }).variables).toEqual({});
   expect(brokerStart({ config }, variables, { config }).variables).toEqual(variables);
   expect((await clusterStart({ variables }, { options: { config } })).variables).toEqual({});
+});
+
+test('a retention in a smaller unit survives the removal of an --override', () => {
+  const variables = { KAFKA_LOG_RETENTION_MS: '-1' };
+  const withHours = (hours: string) => ({ config: { 'log.retention.hours': hours } });
+  expect(brokerStart(withHours('1'), variables, withHours('')).variables).toEqual(variables);
+});
+
+test.for([false, true])('a new variable in a smaller unit yields only to a compose file: %s', async (isCompose) => {
+  const shell = { KAFKA_LOG_RETENTION_MS: '-1' };
+  const { variables } = await clusterStart({ overrides: { 'log.retention.hours': '1' } }, { shell, isCompose });
+  expect(variables).toEqual(isCompose ? {} : shell);
 });
 
 const SAMPLES: Readonly<Record<string, unknown>> = {

@@ -7,6 +7,7 @@ import { withNamedNodes } from '../../src/instances/instance.ts';
 import { findInstanceRecord, writeInstanceRecord } from '../../src/instances/instance-records.ts';
 import { localInstances, RUNNING } from '../../src/instances/instances.ts';
 import { planBroker } from '../../src/instances/lifecycle/broker-plan.ts';
+import { portsOfOtherInstances } from '../../src/instances/ports.ts';
 import { changeRecords, FEW_RECORDS, recordSummaries } from '../../src/instances/record-index.ts';
 import { ottla } from '../support/ottla.ts';
 import { IS_WINDOWS } from '../support/system.ts';
@@ -121,6 +122,28 @@ test('a damaged record that is repaired in place is found again', () => {
   expect(home.names()).not.toContain('shop');
   write(file, JSON.stringify(record));
   expect(namesOn(7005, home)).toEqual(['shop']);
+});
+
+test('the whole list notices a record that was edited in place', () => {
+  const home = crowdedHome();
+  const { file, record, node } = home.addBroker('shop');
+  home.names();
+  const { ctimeMs } = fs.statSync(file);
+  while (fs.statSync(file).ctimeMs === ctimeMs)
+    write(file, JSON.stringify({ ...record, node: { ...node, ports: [7005] } }));
+  home.names();
+  expect(namesOn(7005, home)).toEqual(['shop']);
+});
+
+test('an old instance keeps its name and its port, and commands find it by a selection or a typo', async () => {
+  const home = new DataHome();
+  home.addBroker('Shop', { entry: { scope: 'ended', ports: [7005] } });
+  addOldBrokers(home);
+  home.addBroker('running').run();
+  expect(() => planBroker({ name: 'shop' }, home.context())).toThrow('"Shop" already exists');
+  expect(portsOfOtherInstances('new', home.env)).toContain(7005);
+  expect((await ottla('status', { env: { ...home.env, OTTLA_PROFILE: 'Shop' } })).stdout).toMatch(/^Name: +Shop\n/);
+  expect((await ottla('status Shpo', { env: home.env })).stderr).toContain('Did you mean Shop?');
 });
 
 test('a selected instance has the same name and nodes as in the whole list', () => {

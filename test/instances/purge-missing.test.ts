@@ -1,8 +1,9 @@
 /** Goal: `ps` folds the stopped instances whose data is gone, and `purge --missing` removes only their records and logs. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ottla } from '../support/ottla.ts';
+import { answerPrompts } from '../support/prompts.ts';
 import { DataHome, format, METADATA_SEGMENT, remove, write } from './data-home.ts';
 
 function setUp() {
@@ -32,6 +33,9 @@ test('everything else stays', async () => {
   const elsewhere = home.addBroker('elsewhere', { entry: { scope: 'container' } });
   write(home.path(`ottla/run/container/${process.pid}.json`));
   for (const { directory } of [running, split, shared, outside, elsewhere]) remove(directory);
+  const halfPurged = home.addBroker('half-purged').directory;
+  remove(halfPurged);
+  write(join(halfPurged, 'ottla-security.json'));
   const { directory } = home.addBroker('replaced');
   format(directory);
   const { code, stdout } = await run('purge --missing --yes --output json');
@@ -43,7 +47,7 @@ test('everything else stays', async () => {
       .split('\n')
       .map((line) => JSON.parse(line)),
   ]).toMatchObject([0, ...removed]);
-  expect(home.names()).toEqual(['elsewhere', 'running', 'shop', 'split']);
+  expect(home.names()).toEqual(['elsewhere', 'half-purged', 'running', 'shop', 'split']);
   const kept = [shop.node.logPath, outside.node.logPath, join(directory, METADATA_SEGMENT)];
   expect([...kept, gone.node.logPath].filter(existsSync)).toEqual(kept);
 });
@@ -55,4 +59,22 @@ test('it needs --yes and no name, and says that the selection stays', async () =
   expect(home.names()).toEqual(['gone', 'lab', 'shop']);
   expect((await run('purge --missing --yes')).stdout).toMatch(/2 instances.*"gone" is still selected/);
   expect(await run('purge --missing')).toMatchObject({ code: 0 });
+});
+
+describe('on a terminal', () => {
+  let duringPrompt: () => void;
+  answerPrompts(() => {
+    duringPrompt();
+    return true;
+  });
+
+  test('it removes only what the prompt has named, and is still gone', async () => {
+    const { home, shop, gone, run } = setUp();
+    duringPrompt = () => {
+      remove(shop.directory);
+      format(gone.directory, gone.node.clusterId);
+    };
+    expect(await run('purge --missing', true)).toMatchObject({ code: 0 });
+    expect(home.names()).toEqual(['gone', 'shop']);
+  });
 });
