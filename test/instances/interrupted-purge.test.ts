@@ -69,9 +69,11 @@ test.for([
   const config = { 'log.dirs': [first, second ?? []].flat().join(), 'metadata.log.dir': metadata ?? first };
   const broker = await startBroker({ config, ephemeral: false, topics: ['orders:2'] });
   await broker.close();
-  // A purge kills the nodes of a cluster, whose checkpoints may lack the newest partitions.
-  if (add === addCluster)
-    for (const kind of ['recovery-point', 'replication']) remove(first, `${kind}-offset-checkpoint`);
+  // The checkpoints of a killed node may lack the newest partitions.
+  for (const dataDir of add === addProject ? [] : [first, second ?? []].flat())
+    for (const kind of ['recovery-point', 'replication']) remove(dataDir, `${kind}-offset-checkpoint`);
+  // With a file that looks like a partition's, the data of an instance never counts as missing.
+  const userPath = add === addProject ? 'notes.txt' : 'backup-2026/00000000000000000000.log';
 
   for (let step = 0, wasKilled = true; wasKilled; step++) {
     const home = new DataHome();
@@ -80,7 +82,7 @@ test.for([
       remove(write(join(dataDir, '.lock')), '..');
       cpSync([first, second, metadata][i] ?? '', dataDir, { recursive: true });
     }
-    const userFile = write(join(dataDirs[0] ?? '', 'backup-2026/00000000000000000000.log'));
+    const userFile = write(join(dataDirs[0] ?? '', userPath));
     const purge = () => purgeInstance(home.instance('shop'), home.context());
     wasKilled = await isKilledAt(step, purge);
     if (wasKilled) await purge();
