@@ -49,10 +49,9 @@ function crowdedHome(): DataHome {
   return home;
 }
 
+/** Asks the index itself. A list would read every record with the id of this process, whatever the index says. */
 const namesOn = (port: number, { env }: DataHome): string[] =>
-  localInstances(env, { where: ({ ports }) => ports.includes(port) }).flatMap(({ name, nodes }) =>
-    nodes.some(({ ports }) => ports.includes(port)) ? name : [],
-  );
+  recordSummaries(env).flatMap(({ name, ports }) => (ports.includes(port) ? name : []));
 
 test('a start and a client command touch no more files with further old instances', async () => {
   await using broker = await startBroker();
