@@ -1,7 +1,8 @@
 /** Goal: a command reads only the records that it needs, and the index of the records never changes an answer. */
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { lockFile } from '../../src/common/base/system/files/file-lock.ts';
 import { startBroker } from '../../src/index.ts';
 import { withNamedNodes } from '../../src/instances/instance.ts';
 import { findInstanceRecord, writeInstanceRecord } from '../../src/instances/instance-records.ts';
@@ -143,6 +144,14 @@ test('an old instance keeps its name and its port, and commands find it by a sel
   expect(portsOfOtherInstances('new', home.env)).toContain(7005);
   expect((await ottla('status', { env: { ...home.env, OTTLA_PROFILE: 'Shop' } })).stdout).toMatch(/^Name: +Shop\n/);
   expect((await ottla('status Shpo', { env: home.env })).stderr).toContain('Did you mean Shop?');
+});
+
+test.skipIf(IS_WINDOWS)('a starting broker that has only its record is among the running ones', () => {
+  const home = new DataHome();
+  const { directory } = home.addBroker('shop', { entry: { isStarting: true } });
+  onTestFinished(lockFile(join(directory, '.lock')).release);
+  addOldBrokers(home);
+  expect(localInstances(home.env, RUNNING)).toMatchObject([{ name: 'shop', isRunning: true }]);
 });
 
 test('a selected instance has the same name and nodes as in the whole list', () => {
