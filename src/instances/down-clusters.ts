@@ -13,8 +13,9 @@ import { listDirectory, readInstanceRecords } from './instance-records.ts';
 import { localInstances } from './instances.ts';
 import { areInOneCluster } from './node-groups.ts';
 import { readNode } from './nodes.ts';
-import { FEW_RECORDS, mayRun, type RecordSummary, recordSummaries } from './record-index.ts';
+import { FEW_RECORDS, type RecordSummary, recordSummaries } from './record-index.ts';
 import { DEFAULT_PORT, isDefaultPort, type LocalCluster } from './running-clusters.ts';
+import { isStillRunning } from './running-nodes.ts';
 
 export interface DownCluster extends DownInstance {
   readonly instance: LocalInstance;
@@ -22,25 +23,30 @@ export interface DownCluster extends DownInstance {
 
 const modifiedAtMs = (path: string): number => attempt(() => statSync(path, { throwIfNoEntry: false })?.mtimeMs) ?? 0;
 
-const lockFilesOf = ({ dataDirs }: InstanceNode): string[] => dataDirs.map((directory) => join(directory, '.lock'));
+/** The lock files that a node without a process has left. A missing node's directory may hold another cluster by now. */
+function staleLocksOf({ dataDirs, isMissing }: InstanceNode): string[] {
+  return isMissing ? [] : dataDirs.map((directory) => join(directory, '.lock')).filter(hasOttlaLock);
+}
+
+export const hasDied = ({ isRunning, nodes }: LocalInstance): boolean =>
+  !isRunning && nodes.some((node) => staleLocksOf(node).length > 0);
 
 /** Records that the user has stopped a node that had died, or that had to be killed. Never throws. */
 export function markAsStopped(node: InstanceNode): void {
   // The lock file also marks the directory of an ephemeral broker for removal.
-  if (!node.isMissing && !node.entry?.isEphemeral) lockFilesOf(node).forEach(removeStaleLock);
+  if (!node.entry?.isEphemeral) staleLocksOf(node).forEach(removeStaleLock);
 }
 
 function downCluster(instance: LocalInstance, brokers: readonly InstanceNode[]): DownCluster {
-  const locks = brokers.flatMap(lockFilesOf).filter(hasOttlaLock);
+  const locks = brokers.flatMap(staleLocksOf);
+  const stopTimeOf = ({ isMissing, entry, dataDirs }: InstanceNode): number[] =>
+    isMissing ? [entry?.startedAtMs ?? 0] : dataDirs.map(modifiedAtMs);
   return {
     instance,
     hasDied: locks.length > 0,
     hasDefaultPort: brokers.some(({ address, ports }) => isDefaultPort(address, ports)),
     // A start writes the lock file, and a stop changes the directory by removing it.
-    atMs:
-      locks.length > 0
-        ? Math.min(...locks.map(modifiedAtMs))
-        : Math.max(...brokers.flatMap(({ dataDirs }) => dataDirs).map(modifiedAtMs)),
+    atMs: locks.length > 0 ? Math.min(...locks.map(modifiedAtMs)) : Math.max(...brokers.flatMap(stopTimeOf)),
   };
 }
 
@@ -60,24 +66,26 @@ function possibleRivals(running: readonly LocalCluster[], env: NodeJS.ProcessEnv
   return localInstances(env, { where, limit: FEW_RECORDS });
 }
 
-/** No list has these, and the next lifecycle command removes their records. */
-function deadEphemeralBrokers(env: NodeJS.ProcessEnv): LocalInstance[] {
-  const ephemeral = recordSummaries(env).filter(({ isEphemeral }) => isEphemeral);
-  const alive = mayRun(ephemeral);
-  return readInstanceRecords(
-    env,
-    ephemeral.filter((each) => !alive.includes(each)),
-  ).map(({ name, directory, node }) => instanceOf(name, 'broker', [readNode(directory, node)]));
+/**
+ * The killed ephemeral brokers, which no list has, and the last broker on port 9092, whose data a test may have deleted. Nothing
+ * tells then whether it has died.
+ */
+function unlistedBrokers(env: NodeJS.ProcessEnv): LocalInstance[] {
+  const summaries = recordSummaries(env);
+  const owner = summaries.find(({ kind, ports }) => kind === 'broker' && ports.includes(DEFAULT_PORT));
+  const unlisted = summaries.filter((each) => each.isEphemeral || (each === owner && !existsSync(each.directory)));
+  return readInstanceRecords(env, unlisted).flatMap(({ name, directory, node }) =>
+    node && !isStillRunning(node) ? instanceOf(name, 'broker', [readNode(directory, node)]) : [],
+  );
 }
 
-/** Leaves out those whose data is gone. */
 export function downClusters(running: readonly LocalCluster[], env: NodeJS.ProcessEnv): DownCluster[] {
   if (running.length === 0 || running.some(({ portClaim }) => portClaim === 'listens')) return [];
   // KRaft nodes that were started one by one are instances of their own.
   const isServed = ({ entry }: InstanceNode): boolean =>
     running.some(({ brokers }) => brokers.some((broker) => entry && areInOneCluster(entry, broker)));
-  return [...possibleRivals(running, env), ...deadEphemeralBrokers(env)].flatMap((instance) => {
-    const brokers = instance.nodes.filter(({ roles, isMissing }) => roles.includes('broker') && !isMissing);
+  return [...possibleRivals(running, env), ...unlistedBrokers(env)].flatMap((instance) => {
+    const brokers = instance.nodes.filter(({ roles }) => roles.includes('broker'));
     return [...groupBy(brokers, ({ clusterId }) => clusterId).values()]
       .filter((cluster) => !cluster.some((node) => isAlive(node) || isServed(node)))
       .map((cluster) => downCluster(instance, cluster));

@@ -7,7 +7,14 @@ import { hintText, joinMessages, type Message, safeMessage } from '../../common/
 import { actionFor, type Candidate, currentInstance } from '../../instances/current-instance.ts';
 import { downClusters } from '../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
-import { clustersOf, hasProcessOf, instanceLabel, KIND_TEXT, withNamedNodes } from '../../instances/instance.ts';
+import {
+  clustersOf,
+  hasProcessOf,
+  instanceLabel,
+  isEphemeral,
+  KIND_TEXT,
+  withNamedNodes,
+} from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import { profileNames, selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import { runningClusters } from '../../instances/running-clusters.ts';
@@ -104,9 +111,10 @@ async function promptForInstance(
   const isSelected = ({ name }: LocalInstance): boolean => name === selected?.name;
   const candidates = request.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
   const width = Math.max(...candidates.map(({ name }) => name.length));
-  const lines = candidates.map(({ name, kind, isRunning, bootstrapServers = 'no port for clients' }) =>
-    safeLine(`${name.padEnd(width)}  ${KIND_TEXT[kind]}, ${isRunning ? `on ${bootstrapServers}` : 'stopped'}`),
-  );
+  const lines = candidates.map(({ name, kind, isRunning, isMissing, bootstrapServers = 'no port for clients' }) => {
+    const state = isRunning ? `on ${bootstrapServers}` : isMissing ? 'missing' : 'stopped';
+    return safeLine(`${name.padEnd(width)}  ${KIND_TEXT[kind]}, ${state}`);
+  });
   if (candidates.some(isSelected)) lines[0] += ' (selected)';
   const chosen = await promptChoice(request.question, lines);
   return candidates.filter((_, i) => lines[i] === chosen);
@@ -147,12 +155,9 @@ function goneSelectionError(name: string, { env }: CommandContext): CommandError
 /** An instance without a ready broker comes last. */
 const UNRANKED: Candidate = { portClaim: 'none', sinceMs: 0, startedAtMs: undefined };
 
-function choiceOf(
-  { names: [named], all, candidates, followsSelection, isReadOnly }: InstanceRequest,
-  io: CommandContext,
-) {
+function choiceOf({ names: [named], all, candidates, followsSelection }: InstanceRequest, io: CommandContext) {
   const running = named === undefined ? runningClusters(io.env) : [];
-  const mayStopOther = followsSelection && !isReadOnly && canAsk(io);
+  const mindsDeaths = followsSelection && named === undefined && io.terminal.stderr;
   return currentInstance({
     named,
     selected: named === undefined && followsSelection ? selectedLocalName(all, io.env) : undefined,
@@ -160,7 +165,9 @@ function choiceOf(
       ...(running.find(({ brokers }) => brokers.some((node) => hasProcessOf(instance, node))) ?? UNRANKED),
       instance,
     })),
-    down: mayStopOther ? downClusters(running, io.env).filter(({ instance }) => !instance.isRunning) : [],
+    down: mindsDeaths
+      ? downClusters(running, io.env).filter(({ instance }) => !instance.isRunning && !isEphemeral(instance))
+      : [],
   });
 }
 
@@ -170,31 +177,43 @@ function choiceOf(
  * instance while the user has selected another.
  */
 export async function chooseInstances(request: InstanceRequest, io: CommandContext): Promise<readonly LocalInstance[]> {
-  const { names, all, candidates, preferred, question } = request;
+  const { names, all, candidates, preferred, question, isReadOnly } = request;
   const choice = choiceOf(request, io);
-  if (choice?.reason === 'named') return [...new Set(names)].map((name) => getInstanceByName(name, all));
-  let target = request.isReadOnly ? preferred : undefined;
-  if (choice === undefined || 'name' in choice) {
-    target = choice && selectedInstance(all, io.env);
-    if (target === undefined && choice !== undefined && candidates.length > 0)
-      throw goneSelectionError(choice.name, io);
-    if (target === undefined) return [];
-  } else if (target === undefined) {
-    const action = actionFor(choice, 'stop', canAsk(io));
-    const ranked = [choice.instance, ...choice.others].map(({ instance }) => instance);
-    const dead = choice.doubt?.kind === 'died' ? choice.doubt.rival.instance : undefined;
-    if (action === 'ask' && dead !== undefined)
-      return promptForInstance(
-        { all, candidates: [dead, ...ranked], question: `"${dead.name}" has died. ${question}` },
-        io.env,
-      );
-    if (action === 'ask') return promptForInstance({ all, candidates: ranked, question }, io.env);
-    target = action === 'use' ? ranked[0] : preferred;
-    if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
+  if (choice === undefined) return [];
+  if (choice.reason === 'named') return [...new Set(names)].map((name) => getInstanceByName(name, all));
+  if ('name' in choice) {
+    const selected = findInstance(choice.name, all);
+    if (selected === undefined && candidates.length > 0) throw goneSelectionError(choice.name, io);
+    return selected === undefined ? [] : announced(selected, request, io);
   }
-  const other = request.isDestructive ? otherSelectedInstance(target, all, io.env) : undefined;
+  const ranked = [choice.instance, ...choice.others].map(({ instance }) => instance);
+  const dead = choice.doubt?.kind === 'died' ? choice.doubt.rival.instance : undefined;
+  const shown = isReadOnly ? (preferred ?? (ranked.length === 1 ? ranked[0] : undefined)) : undefined;
+  if (shown !== undefined) {
+    if (dead)
+      printOnce(io, hintText`The ${instanceLabel(dead)} has died. For its log, run: [[ottla logs ${dead.name}]]`);
+    return announced(shown, request, io);
+  }
+  const action = actionFor(choice, 'stop', canAsk(io));
+  if (action === 'ask') {
+    const prompt = dead
+      ? { candidates: [dead, ...ranked], question: `"${dead.name}" has died. ${question}` }
+      : { candidates: ranked, question };
+    return promptForInstance({ all, ...prompt }, io.env);
+  }
+  const target = action === 'use' ? ranked[0] : preferred;
+  if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
+  return announced(target, request, io);
+}
+
+async function announced(
+  target: LocalInstance,
+  request: InstanceRequest,
+  io: CommandContext,
+): Promise<LocalInstance[]> {
+  const other = request.isDestructive ? otherSelectedInstance(target, request.all, io.env) : undefined;
   if (other !== undefined) throw selectionMismatchError(other, target, request, io);
-  await announceInstance(target, all, io);
+  await announceInstance(target, request.all, io);
   return [target];
 }
 

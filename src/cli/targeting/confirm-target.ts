@@ -18,10 +18,12 @@ function doubtError({ brokers }: LocalCluster, { kind, rival }: LocalDoubt, { en
   const [name, chosen] = [nameOfCluster(brokers, env), clusterText(brokers, env)];
   if (kind !== 'order') {
     const { instance } = rival;
-    const dismiss = hintText` Or else start "${instance.name}" again, or mark it as stopped: [[${instance.startCommand}]], or: [[ottla stop ${instance.name}]]`;
+    const dismiss = isEphemeral(instance)
+      ? ''
+      : hintText`, or dismiss "${instance.name}": [[ottla stop ${instance.name}]]`;
     return new TargetError(
       `${instanceLabel(instance)} has died, so this command would change ${chosen} instead`,
-      hintText`Nothing was changed. If you mean "${name}", add --profile ${name}.${isEphemeral(instance) ? '' : dismiss}`,
+      hintText`Nothing was changed. If you mean "${name}", add --profile ${name}${dismiss}`,
     );
   }
   const rivalName = nameOfCluster(rival.brokers, env);
@@ -30,7 +32,7 @@ function doubtError({ brokers }: LocalCluster, { kind, rival }: LocalDoubt, { en
       ? [brokers, rival.brokers].map((each) => `--bootstrap-server ${addressesOf(each)}`)
       : [name, rivalName].map((each) => `--profile ${each}`);
   return new TargetError(
-    `this command may mean ${chosen}, the current instance, or ${clusterText(rival.brokers, env)}, which ottla 0.7.0 would change`,
+    `this command may mean ${chosen}, the current instance, or ${clusterText(rival.brokers, env)}, which was started or restarted after it`,
     `Nothing was changed. Add ${options.join(' or ')}.`,
   );
 }
@@ -39,16 +41,21 @@ function doubtError({ brokers }: LocalCluster, { kind, rival }: LocalDoubt, { en
 async function promptForCluster(
   running: readonly LocalCluster[],
   down: DownCluster | undefined,
-  { env }: CommandContext,
+  io: CommandContext,
 ): Promise<LocalCluster | undefined> {
+  const { env } = io;
   const lines = running.map(({ brokers }) => safeLine(`${nameOfCluster(brokers, env)} (${addressesOf(brokers)})`));
   if (down === undefined)
     return running[lines.indexOf(await promptChoice('Several instances are running. Select one:', lines))];
   const { instance, hasDied } = down;
   const question = `The ${instanceLabel(instance)} ${hasDied ? 'has died' : 'has port 9092, and is stopped'}. Select an instance:`;
   const answer = await promptChoice(question, [`${instance.name} (not running)`, ...lines]);
-  if (!lines.includes(answer)) throw stoppedError(instance);
-  return running[lines.indexOf(answer)];
+  const chosen = running[lines.indexOf(answer)];
+  if (chosen === undefined) throw stoppedError(instance);
+  io.stderr.write(
+    hintText`To select it for later commands: [[ottla profile use ${nameOfCluster(chosen.brokers, env)}]]\n`,
+  );
+  return chosen;
 }
 
 /**

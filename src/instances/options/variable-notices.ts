@@ -28,7 +28,9 @@ function overruledNotice(variable: OverruledVariable, isWholeStart: boolean): Me
 
 function outlastedNotice({ name, origin }: FixedProperty, variables: readonly ConfigVariable[]): string {
   const unit = variablesOfProperties(variableValues(variables)).has(name) ? '' : ' in a smaller unit';
-  return safeLine(`${name} from ${origin} has no effect, because a variable${unit} keeps records longer`);
+  return safeLine(
+    `${name} from ${origin}${origin?.includes(',') ? ',' : ''} has no effect, because a variable${unit} keeps records longer`,
+  );
 }
 
 /** Without such a variable, a cluster would not find its data. */

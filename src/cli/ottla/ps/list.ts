@@ -7,6 +7,7 @@ import { shortList } from '../../../common/base/text/counts.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText, joinMessages, type Message, safeMessage } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
+import { hasDied } from '../../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { clustersOf, isAlive, isEphemeral, isStaleInstance, withNamedNodes } from '../../../instances/instance.ts';
 import { corruptRecordWarnings } from '../../../instances/instance-names.ts';
@@ -103,6 +104,9 @@ function versionNotice({ name, version, startCommand, isOlderVersion }: Row): Me
     : [];
 }
 
+const deathNotice = ({ name }: LocalInstance): Message =>
+  hintText`${name} has died. For its log: [[ottla logs ${name}]]`;
+
 /** One notice for all instances whose data is gone. */
 function missingNotice(rows: readonly Row[]): Message[] {
   const missing = rows.filter(({ isMissing }) => isMissing);
@@ -141,6 +145,7 @@ export async function list(io: CommandContext): Promise<CommandResult<Row[]>> {
   const head = COLUMNS.map(({ title }) => title);
   const notes = [
     ...targetNotice(rows, targets),
+    ...(isView ? instances.filter(hasDied).slice(0, 3).map(deathNotice) : []),
     ...json.flatMap(versionNotice),
     ...missingNotice(json),
     ...abandonedNotice([...abandoned]),

@@ -9,7 +9,7 @@ export const command = defineCommand<{ readonly yes?: true; readonly missing?: t
   description: 'Your own files in a data directory stay. For one topic, use ottla topics empty.',
   arguments: { '[instance...]': 'Names from ottla ps' },
   options: () => [
-    option('--missing', 'Remove the records and logs of all stopped instances whose data is gone'),
+    option('--missing', 'Remove all stopped instances whose data is gone from ottla ps, with their log files'),
     option('-y, --yes', 'Do not ask for confirmation'),
   ],
   examples: {

@@ -96,7 +96,11 @@ export async function purgeMissing(
   const find = (): LocalInstance[] => syncInstances(io.env).filter((instance) => isAbandoned(instance, io.env));
   let chosen = find();
   if (chosen.length > 0 && !yes) {
-    await confirm('Remove', `the records and logs of ${abandonedText(chosen)}`, io);
+    await confirm(
+      'Remove',
+      `${abandonedText(chosen)} from ottla ps, with their options and log files; an unmounted disk counts as gone`,
+      io,
+    );
     // An instance may have been started, or its disk mounted, during the prompt.
     const confirmed = new Set(chosen.map(({ directory }) => directory));
     chosen = find().filter(({ directory }) => confirmed.has(directory));

@@ -1,4 +1,5 @@
-import { markAsStopped } from '../../../instances/down-clusters.ts';
+import { hintText } from '../../../common/base/text/hint.ts';
+import { hasDied, markAsStopped } from '../../../instances/down-clusters.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
 import { instanceLabel } from '../../../instances/instance.ts';
 import { stopInstance } from '../../../instances/lifecycle/stop.ts';
@@ -23,6 +24,8 @@ export interface StoppedEvent {
 
 async function stopOne(instance: LocalInstance, io: CommandContext): Promise<CommandResult<StoppedEvent>> {
   const { name, kind, isRunning } = instance;
+  if (hasDied(instance))
+    io.stderr.write(`The ${instanceLabel(instance)} had died, and counts as stopped from now on.\n`);
   if (!(await stopInstance(instance, createLifecycleContext(io))))
     throw new ClusterError(`${instanceLabel(instance)} ${KILLED_TEXT}`);
   return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text: stoppedText(instance) };
@@ -45,6 +48,11 @@ export async function stop(
   // The user wants nothing to run, so an instance that has died leaves no doubt about the target.
   if (isAll || chosen.length === 0)
     for (const { isRunning, nodes } of all) if (!isRunning) nodes.forEach(markAsStopped);
+  const [running] = names.length === 0 && !chosen.some(({ isRunning }) => isRunning) ? candidates : [];
+  if (running !== undefined)
+    io.stderr.write(
+      hintText`The ${instanceLabel(running)} keeps running. To stop it: [[ottla stop ${running.name}]]\n`,
+    );
   if (chosen.length > 0) return forEachInstance(chosen, io, stopOne);
   return { json: { event: 'stopped', name: null, kind: null, wasRunning: false }, text: 'No instance is running.' };
 }

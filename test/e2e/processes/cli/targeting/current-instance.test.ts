@@ -54,14 +54,14 @@ class Machine {
   readonly home = new DataHome();
   readonly #children = new Map<Name, ChildProcess>();
 
-  static async with(situation: Situation, fields: Partial<RunningNode> = {}): Promise<Machine> {
+  static async with(situation: Situation): Promise<Machine> {
     const machine = new Machine();
     onTestFinished(async () => void (await Promise.all(NAMES.map((name) => machine.#kill(name)))));
-    for (const name of NAMES) await machine.#add(name, situation[name] ?? 'absent', fields);
+    for (const name of NAMES) await machine.#add(name, situation[name] ?? 'absent');
     return machine;
   }
 
-  async #add(name: Name, state: State, fields: Partial<RunningNode>): Promise<void> {
+  async #add(name: Name, state: State): Promise<void> {
     if (state === 'absent') return;
     const dataDir = this.home.path(`disk/${name}`);
     const entry = {
@@ -76,7 +76,6 @@ class Machine {
         dataDirs: [dataDir],
         startedAtMs: 1000 * startTimeOf(name),
       }),
-      ...fields,
       // No process has this id.
       pid: 2 ** 30,
     };
@@ -112,7 +111,7 @@ class Machine {
   run(line: string, terminal = false, env: NodeJS.ProcessEnv = {}) {
     prompts = [];
     const tunnels = NAMES.map((name) => `127.0.0.1:${PORTS[name]}=${brokerOf(name).bootstrapServers}`).join();
-    const args = /^(?:stop|restart|status|logs|profile)/.test(line) ? [] : ['--connect-to', tunnels];
+    const args = /^(?:stop|restart|status|logs|profile|ps)/.test(line) ? [] : ['--connect-to', tunnels];
     return ottla(line, { env: { ...this.home.env, ...env }, terminal, args });
   }
 
@@ -304,8 +303,31 @@ describe.skipIf(IS_WINDOWS)('after the owner of port 9092 has died', () => {
     expect(await machine.run('topics empty of-shop', true)).toMatchObject({ code: 0 });
   });
 
+  test('only a terminal is asked when its data is gone, and it was started after the running one', async () => {
+    const machine = await Machine.with({ shop: 'running' });
+    const entry = { pid: 2 ** 30, bootstrapServers: '127.0.0.1:9092', ports: [9092], startedAtMs: 50_000 };
+    remove(machine.home.addBroker('harness', { entry }).directory);
+    expect([(await machine.run('topics empty of-shop', true)).code, prompts]).toEqual([130, [['harness', 'shop']]]);
+    expect(await machine.run('topics empty of-shop')).toMatchObject({ code: 0 });
+  });
+
+  test.each(['status', 'logs', 'ps'])('%s says so on a terminal, until it is stopped', async (line) => {
+    const machine = await Machine.with(DIED);
+    const says = async (terminal: boolean) => /has died/.test(Object.values(await machine.run(line, terminal)).join());
+    expect([await says(true), await says(false)]).toEqual([true, false]);
+    expect((await machine.run('stop usual')).stderr).toContain('had died');
+    expect(await says(true)).toBe(false);
+  });
+
   test('an ephemeral broker counts too', async () => {
-    expect(await isRefused(await Machine.with(DIED, { isEphemeral: true }), 'topics empty of-shop')).toBe(true);
+    const { home } = await Machine.with({ shop: 'running' });
+    // Its process id is in use, as it is until the parent has reaped the process.
+    const entry = { pid: process.ppid, bootstrapServers: '127.0.0.1:9092', ports: [9092], isEphemeral: true };
+    write(
+      join(home.addBroker('usual', { entry }).directory, '.lock'),
+      JSON.stringify({ pid: 2 ** 30, startedAt: '1' }),
+    );
+    expect((await ottla('topics empty none', { env: home.env })).stderr).toContain('"usual" has died');
   });
 });
 
@@ -319,6 +341,12 @@ describe.skipIf(IS_WINDOWS)('a lifecycle command', () => {
       expect(machine.running()).toEqual(['crm']);
     },
   );
+
+  test('stop names the running instance that it leaves alone', async () => {
+    const machine = await Machine.with({ shop: 'stopped late', crm: 'running' });
+    expect((await machine.run('stop', false, { OTTLA_PROFILE: 'shop' })).stderr).toContain('ottla stop crm');
+    expect((await machine.run('stop shop')).stderr).toBe('');
+  });
 
   test('stop succeeds when the selected instance is gone and nothing runs', async () => {
     const machine = await Machine.with({ crm: 'stopped late' });
