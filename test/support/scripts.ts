@@ -36,6 +36,7 @@ export function serviceWith(fields: Partial<ComposeService>): ComposeService {
 export function initScript(fields: Partial<ComposeService>, existing: readonly string[] = []) {
   return effectsOfCommand(serviceWith(fields), {
     isKafkaHost: (host) => host === 'kafka',
+    addressOf: (address) => address,
     topicsAt: async () => existing,
   });
 }

@@ -75,6 +75,14 @@ describe('a value is a line of a properties file', () => {
     await expect(plan({ KAFKA_A: 'C:\\users' })).rejects.toThrow('KAFKA_A has a malformed');
   });
 
+  test('a JAAS file takes the system properties of KAFKA_OPTS', async () => {
+    write({ 'jaas.conf': `KafkaServer { ${PLAIN} user_app="\${APP_PASSWORD}"; };` });
+    const KAFKA_OPTS = '-Djava.security.auth.login.config=/jaas.conf -DAPP_PASSWORD=one -DAPP_PASSWORD=two';
+    const variables = { ...SASL, KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN', KAFKA_OPTS };
+    const { properties } = await plan(variables, { volumes: ['./jaas.conf:/jaas.conf'] });
+    expect(properties).toMatchObject({ [JAAS]: `${PLAIN} user_app="two";` });
+  });
+
   test('--override may have quotes and spaces', async () => {
     const command = ['kafka-server-start.sh', 'a.properties', '--override', 'a.b-c=d "e"'];
     expect((await plan({}, { command })).properties).toEqual({ 'a.b-c': 'd "e"' });

@@ -74,6 +74,7 @@ test('the users of a script are incomplete when a password is unknown', async ()
 test('Ctrl-C ends an init script', async () => {
   const running = effectsOfCommand(serviceWith({ command: ['sh', '-c', 'sleep 1'] }), {
     isKafkaHost: () => true,
+    addressOf: (address) => address,
     topicsAt: async () => [],
     checkInterrupt() {
       throw new Error('interrupted');

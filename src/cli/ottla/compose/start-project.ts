@@ -213,9 +213,13 @@ async function startAll(
   warnAll(io, plan.warnings);
   let running: Promise<InitPlan> | undefined;
   const runScripts = (): Promise<InitPlan> => {
-    running ??= planInit(file, plan, () => {
+    const checkInterrupt = (): void => {
       if (isCancelled()) throw new ClusterError('interrupted');
-    }).then((init) => {
+    };
+    const stored = Object.fromEntries(
+      project.clusters().flatMap(({ metadata }) => Object.entries(metadata.addresses ?? {})),
+    );
+    running ??= planInit(file, plan, checkInterrupt, stored).then((init) => {
       warnAll(io, init.warnings);
       return init;
     });

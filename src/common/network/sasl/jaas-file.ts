@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { messageOf } from '../../base/errors.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile } from '../../base/text/decode.ts';
-import { type JaasFile, type LoginModule, parseJaasFile } from '../../security/sasl/jaas.ts';
+import { type JaasFile, type LoginModule, parseJaasFile, systemPropertiesIn } from '../../security/sasl/jaas.ts';
 import { configError } from '../errors.ts';
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -12,8 +12,7 @@ const MAX_FILE_BYTES = 4 * 1024 * 1024;
  * @param warn called when Apache Kafka would not read the file in the same way
  */
 export function readJaasFile(javaOptions: string | undefined, warn?: (message: string) => void): JaasFile | undefined {
-  const definitions = [...(javaOptions ?? '').matchAll(/(?<!\S)-D([^\s=]+)=(\S*)/g)];
-  const systemProperties = new Map(definitions.map(([, name = '', value = '']) => [name, value]));
+  const systemProperties = systemPropertiesIn(javaOptions);
   // A second `=` tells Java to read no other file.
   const path = systemProperties.get('java.security.auth.login.config')?.replace(/^=/, '');
   if (path === undefined) return undefined;

@@ -122,6 +122,12 @@ export function parseJaasConfig(text: string, origin = 'sasl.jaas.config'): Logi
   return module;
 }
 
+/** The system properties that the `-D` options of a JVM set. */
+export function systemPropertiesIn(javaOptions = ''): Map<string, string> {
+  const definitions = [...javaOptions.matchAll(/(?<!\S)-D([^\s=]+)=(\S*)/g)];
+  return new Map(definitions.map(([, name = '', value = '']) => [name, value]));
+}
+
 /**
  * Reads a JAAS file: `KafkaServer { module; module; };`. Throws KafkaError INVALID_CONFIG.
  * @param systemProperties the values for `${name}` in options

@@ -73,11 +73,15 @@ export class Container {
     return this.#variables.get(name) || undefined;
   }
 
+  /** The options of the JVM. Of two values for a system property, the later one counts. */
+  get javaOptions(): string {
+    const names = ['JAVA_TOOL_OPTIONS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'EXTRA_ARGS', 'KAFKA_OPTS'];
+    return names.map((name) => this.variable(name)).join(' ');
+  }
+
   /** The JAAS file that the options of the JVM name. */
   get jaasPath(): string | undefined {
-    const options = ['KAFKA_OPTS', 'EXTRA_ARGS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'JAVA_TOOL_OPTIONS'];
-    const text = options.map((name) => this.variable(name)).join(' ');
-    return /java\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/.exec(text)?.[1];
+    return /.*java\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/s.exec(this.javaOptions)?.[1];
   }
 
   #mountedProperties(hasVariables: boolean): Map<string, string> {

@@ -2,7 +2,12 @@
 
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { listOf } from '../../../common/configs/properties.ts';
-import { jaasConfigText, type LoginModule, parseJaasFile } from '../../../common/security/sasl/jaas.ts';
+import {
+  jaasConfigText,
+  type LoginModule,
+  parseJaasFile,
+  systemPropertiesIn,
+} from '../../../common/security/sasl/jaas.ts';
 import { SCRAM_MECHANISMS } from '../../../common/security/setup/node-properties.ts';
 import type { ScramUser } from '../../../common/security/setup/scram-users.ts';
 import { jaasConfig, type User } from '../../../common/security/setup/security-options.ts';
@@ -109,7 +114,7 @@ function jaasModules(container: Container, listener: ClientListener): readonly L
     (isNeeded ? container.files.require('JAAS file', ...paths) : undefined);
   if (text === undefined) return undefined;
   try {
-    const { sections } = parseJaasFile(text, path ?? 'kafka_jaas.conf');
+    const { sections } = parseJaasFile(text, path ?? 'kafka_jaas.conf', systemPropertiesIn(container.javaOptions));
     return sections.get(`${listener.name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? [];
   } catch (error) {
     throw error instanceof KafkaError

@@ -14,16 +14,24 @@ import { Gaps } from '../script/gaps.ts';
 import { Guesses } from '../script/guesses.ts';
 import { ScriptError } from '../script/host.ts';
 import { STARTS_BROKER } from '../script/image.ts';
-import { isReadOnly, toolOfCommand } from '../script/tools.ts';
+import { isReadOnly, splitAtTools, toolNameOf, toolOfCommand } from '../script/tools.ts';
 import { ABANDONED_WAIT } from '../script/waits.ts';
+import { addressInProject, serversOf } from './init-addresses.ts';
+import type { ServiceAddress } from './plan.ts';
 import { bootstrapServerOf, type CommandEffects, effectsOfCalls, optionsOf, type RecordedCall } from './topics.ts';
 
 /** How often a script runs again with another guess. */
 const MAX_RERUNS = 8;
+const ADDRESS_ARG =
+  /^--(?:(?:bootstrap-(?:server|controller)|broker-list|zookeeper)[ =]|authorizer-properties[ =]zookeeper\.connect=)(.+)$/s;
+const MERGED_WARNING =
+  'its command has several tools on one line, which would fail in Docker; quote the script, or end each command with ;';
 
 export interface InitContext {
   /** True for the host name of a service that ottla runs or replaces. */
   readonly isKafkaHost: (host: string) => boolean;
+  /** See {@link addressInProject}. */
+  readonly addressOf: (address: string, caller: ComposeService) => string | undefined;
   /** The topics of the cluster at an address, before the script. */
   readonly topicsAt: (bootstrapServer: string) => Promise<readonly string[]>;
   /** Throws to end the script. */
@@ -43,33 +51,72 @@ export interface InitResult extends CommandEffects {
 export function initContextOf(
   { allServices }: ComposeFile,
   checkInterrupt: InitContext['checkInterrupt'],
+  storedAddresses: Readonly<Record<string, ServiceAddress>> = {},
 ): InitContext {
+  const servers = serversOf(allServices, storedAddresses);
   const hosts = allServices.flatMap((service) => (serviceKindOf(service) === 'other' ? [] : service.hostNames));
-  return { isKafkaHost: (host) => isLocalhost(host) || hosts.includes(host), topicsAt: async () => [], checkInterrupt };
+  return {
+    isKafkaHost: (host) => isLocalhost(host) || hosts.includes(host),
+    addressOf: (address, caller) => addressInProject(address, caller, allServices, servers),
+    topicsAt: async () => [],
+    checkInterrupt,
+  };
 }
+
+type RecordedTool = Pick<Call, 'name' | 'args' | 'routes'>;
 
 class ToolRecorder {
   readonly calls: RecordedCall[] = [];
   readonly gaps = new Gaps();
   readonly listedAt = new Set<string>();
   readonly guesses: Guesses;
+  readonly warnings = new Set<string>();
+  readonly #service: ComposeService;
   readonly #context: InitContext;
   /** Whether each topic exists, by the bootstrap server at which the script has created or deleted it. */
   readonly #changes = new Map<string, Map<string, boolean>>();
 
-  constructor(context: InitContext, guesses: Guesses) {
+  constructor(service: ComposeService, context: InitContext, guesses: Guesses) {
+    this.#service = service;
     this.guesses = guesses;
     this.#context = context;
   }
 
-  async run(call: Call): Promise<Result> {
-    const words = [call.name, ...call.args];
+  /** Each command of a call runs on its own. Docker would not run the later ones, so they shorten no retention. */
+  async run(call: RecordedTool): Promise<Result> {
+    const [[, ...args] = [], ...later] = splitAtTools([call.name, ...call.args]);
+    let result = await this.#runOne({ ...call, args }, false);
+    for (const [program = '', ...laterArgs] of later) {
+      const name = toolNameOf(program);
+      if (name === undefined) continue;
+      this.warnings.add(MERGED_WARNING);
+      result = await this.#runOne({ ...call, name, args: laterArgs }, true);
+    }
+    return result;
+  }
+
+  /** The words with the name of the project's service in their address; undefined for the address of another cluster. */
+  #inProject(words: readonly string[]): string[] | undefined {
+    const mapped = [...words];
+    for (const [i, word] of words.entries()) {
+      const [, address] =
+        ADDRESS_ARG.exec(word.startsWith('--') ? word : `${words[i - 1]?.replace(/=.*/s, '-')} ${word}`) ?? [];
+      const own = address && this.#context.addressOf(address, this.#service);
+      if (address && own === undefined) return void this.gaps.add(`the cluster at ${address}`, 'missing');
+      if (own) mapped[i] = word.slice(0, -(address?.length ?? 0)) + own;
+    }
+    return mapped;
+  }
+
+  async #runOne(call: RecordedTool, isGuess: boolean): Promise<Result> {
+    const words = this.#inProject([call.name, ...call.args]);
+    if (words === undefined) return { code: 0, stdout: this.#unknownOutput(call) };
     if (!isReadOnly(call) && call.name !== 'kafka-storage') this.gaps.addFrom(words.join());
     const options = optionsOf(words, 'kafka-topics');
     // The first call that creates a topic decides its configs.
     const isRepeated =
       options?.has('create') && this.#changes.get(bootstrapServerOf(options))?.get(options.get('topic')?.[0] ?? '');
-    if (!isRepeated) this.calls.push({ words, isGuess: this.gaps.hits > 0 });
+    if (!isRepeated) this.calls.push({ words, isGuess: isGuess || this.gaps.hits > 0 });
     if (options !== undefined) return this.#topicsTool(call, options);
     // Such a call fails for a topic or user that does not exist.
     const isCheck = isReadOnly(call) && call.args.some((arg) => /^--(?:topic|entity-name|user)/.test(arg));
@@ -79,12 +126,12 @@ class ToolRecorder {
   }
 
   /** The tab tells `grep` that the text is from a tool. */
-  #unknownOutput({ name, routes }: Call): string {
+  #unknownOutput({ name, routes }: RecordedTool): string {
     return isBuffered(routes.stdout) ? `\t${this.gaps.placeholder(`the output of ${name}`)}\n` : '';
   }
 
   /** Creating never fails, so that a second `up` reaches the topics that were added to the script. */
-  async #topicsTool(call: Call, options: ReadonlyMap<string, readonly string[]>): Promise<Result> {
+  async #topicsTool(call: RecordedTool, options: ReadonlyMap<string, readonly string[]>): Promise<Result> {
     const topic = options.get('topic')?.[0];
     const address = bootstrapServerOf(options);
     const changes = this.#changes.get(address) ?? new Map<string, boolean>();
@@ -117,7 +164,6 @@ async function interpret(
   files: ContainerFiles,
   recorder: ToolRecorder,
   context: InitContext,
-  warnings: Set<string>,
 ): Promise<string | undefined> {
   const { runScript } = await import('../script/run-script.ts');
   let shellError = '';
@@ -138,7 +184,7 @@ async function interpret(
       async write(stream, data) {
         if (stream === 'stderr') shellError = /^bash(: .*)\s*$/m.exec(String(data))?.[1] ?? shellError;
       },
-      warn: (text) => warnings.add(text),
+      warn: (text) => recorder.warnings.add(text),
       checkInterrupt: () => context.checkInterrupt?.(),
     });
     return code === 0 ? undefined : `its script has ended with exit code ${code}${shellError}`;
@@ -172,13 +218,13 @@ class InitFiles extends ContainerFiles {
 
 async function runOnce(service: ComposeService, context: InitContext, guesses: Guesses): Promise<InitResult> {
   const files = new InitFiles(service);
-  const recorder = new ToolRecorder(context, guesses);
-  const warnings = new Set<string>();
+  const recorder = new ToolRecorder(service, context, guesses);
+  const { warnings } = recorder;
   const tool = toolOfCommand(service.command, files, service.workingDirectory);
-  if (tool !== undefined) recorder.calls.push({ words: [tool.name, ...tool.args], isGuess: false });
+  if (tool !== undefined) await recorder.run({ ...tool, routes: { stdin: 'null', stdout: 'null', stderr: 'null' } });
   const isScript =
     tool === undefined && !service.command.every((word) => STARTS_BROKER.test(word) && files.isUnknown(word));
-  const failure = isScript ? await interpret(service, files, recorder, context, warnings) : undefined;
+  const failure = isScript ? await interpret(service, files, recorder, context) : undefined;
   const effects = effectsOfCalls(recorder.calls, service.name);
   const { topics, configs, grants, skipped } = effects;
   const hasChanges = [topics, configs, grants, skipped].some(({ length }) => length > 0);
@@ -187,9 +233,8 @@ async function runOnce(service: ComposeService, context: InitContext, guesses: G
   const { gaps } = recorder;
   const missing = gaps.names('missing').join(', ');
   // Another gap mostly names what the script waits for.
-  const assumed = gaps
-    .names('assumed')
-    .filter((name) => name !== ABANDONED_WAIT || gaps.names().length === 1)
+  const assumed = [...gaps.mentioned]
+    .filter((name) => !gaps.names('missing').includes(name) && (name !== ABANDONED_WAIT || gaps.names().length === 1))
     .join(', ');
   if (isRelevant && missing) warnings.add(`its script uses what ottla cannot provide: ${missing}`);
   if (isRelevant && assumed) warnings.add(`its script has run without ${assumed}`);

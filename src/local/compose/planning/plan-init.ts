@@ -5,7 +5,7 @@ import type { ComposeFile } from '../project/file.ts';
 import type { ComposeService } from '../project/service.ts';
 import { activeServices, servicesNotRun } from './classify-services.ts';
 import { effectsOfCommand, type InitContext, type InitResult, initContextOf } from './init-script.ts';
-import type { ComposePlan } from './plan.ts';
+import type { ComposePlan, ServiceAddress } from './plan.ts';
 import type { DeclaredConfigs, DeclaredGrant, DeclaredTopic } from './topics.ts';
 
 type TopicStep = (topicsAt: InitContext['topicsAt']) => Promise<Pick<InitPlan, 'topics' | 'configs' | 'warnings'>>;
@@ -37,11 +37,14 @@ function scriptWarnings({ service, skipped, warnings }: InitResult, brokers: rea
   );
 }
 
-function topicStepOf(planned: InitResult, brokers: readonly ComposeService[], { isKafkaHost }: InitContext): TopicStep {
+function topicStepOf(planned: InitResult, brokers: readonly ComposeService[], context: InitContext): TopicStep {
   return async (topicsAt) => {
     const answers = [];
     for (const address of planned.listedAt) answers.push(...(await topicsAt(address)));
-    const result = answers.length > 0 ? await effectsOfCommand(planned.service, { isKafkaHost, topicsAt }) : planned;
+    const result =
+      answers.length > 0
+        ? await effectsOfCommand(planned.service, { ...context, topicsAt, checkInterrupt: undefined })
+        : planned;
     return { ...result, warnings: scriptWarnings(result, brokers) };
   };
 }
@@ -51,8 +54,9 @@ export async function planInit(
   file: ComposeFile,
   plan: ComposePlan,
   checkInterrupt?: InitContext['checkInterrupt'],
+  storedAddresses?: Readonly<Record<string, ServiceAddress>>,
 ): Promise<InitPlan> {
-  const context = initContextOf(file, checkInterrupt);
+  const context = initContextOf(file, checkInterrupt, storedAddresses);
   const brokers = activeServices(file, 'broker');
   const results: InitResult[] = [];
   for (const service of [...brokers, ...activeServices(file, 'command')])

@@ -1,7 +1,7 @@
 /**
- * What a script has used that ottla cannot provide: programs, files and variables of the image, and other services.
- * A missing value becomes a placeholder, never an empty string, and whatever is computed from it is that placeholder too.
- * A condition leaves no such trace, so after any gap the script's course is a guess.
+ * The gaps of a script; run-script.ts explains the term. A missing value becomes a placeholder, never an empty string, and
+ * whatever is computed from it is that placeholder too. A condition leaves no such trace, so after any gap the script's
+ * course is a guess.
  */
 
 /** `assumed`: the likely answer stands in, such as an unset variable being empty. `missing`: there is none. */
@@ -18,6 +18,7 @@ export class Gaps {
   lastName = '';
   /** The name of each placeholder that was handed out, in order. */
   readonly uses: string[] = [];
+  readonly mentioned = new Set<string>();
   readonly #kinds = new Map<string, GapKind>();
   readonly #placeholders: string[] = [];
   readonly #onGap: (name: string, kind: GapKind) => void;
@@ -31,6 +32,12 @@ export class Gaps {
     this.hits++;
     this.lastName = name;
     if (this.#kinds.get(name) !== 'missing') this.#kinds.set(name, kind);
+    return this.mention(name, kind);
+  }
+
+  /** Like {@link add}, for a value that cannot change the script's course. The user is only told of it. */
+  mention(name: string, kind: GapKind): string {
+    this.mentioned.add(name);
     this.#onGap(name, kind);
     return kind === 'assumed' && name.startsWith('$') ? '' : this.placeholder(name);
   }

@@ -21,13 +21,14 @@ function checkUnbound({ variables, args: [name] }: Call): void {
   if (variables.get('SHELLOPTS')?.includes('nounset')) throw new ScriptError(`${name}: unbound variable`);
 }
 
-function unsetValue(call: Call, run: ScriptRun): string {
+/** @param isUsed false when the value cannot change what a tool deletes */
+function unsetValue(call: Call, run: ScriptRun, isUsed = true): string {
   const [name = ''] = call.args;
   const { gaps } = run.host;
   if (call.variables.has(name) || !/^\w+$/.test(name)) return '';
-  if (run.isUnknownVariable(name) || run.distrustsUnset) return gaps.add(`$${name}`, 'missing');
-  checkUnbound(call);
-  return gaps.add(`$${name}`, 'assumed');
+  const kind = run.isUnknownVariable(name) || run.distrustsUnset ? 'missing' : 'assumed';
+  if (kind === 'assumed') checkUnbound(call);
+  return isUsed ? gaps.add(`$${name}`, kind) : gaps.mention(`$${name}`, kind);
 }
 
 /** After `read`, no field of an unknown line is empty. just-bash also leaves the fields undecoded. */
@@ -95,6 +96,8 @@ export class Probes {
     switch (call.name) {
       case 'unset':
         return print(unsetValue(call, run));
+      case 'unused':
+        return print(unsetValue(call, run, !/^(?:std|null)/.test(call.variables.get('__ottla_route') ?? '')));
       case 'optional':
         if (!call.variables.has(last)) gaps.add(`$${last}`, mayLackVariable(last) ? 'missing' : 'assumed');
         return SUCCESS;
@@ -133,7 +136,7 @@ export class Probes {
         if (files.isUnknown(path) && (isInit || toolNameOf(path) === undefined)) gaps.add(path, 'assumed');
         return print(last);
       case 'directory':
-        if (last.startsWith('-') || !files.isUnknown(path)) return SUCCESS;
+        if (/^(?:[-+]|pushd$)/.test(last) || !files.isUnknown(path)) return SUCCESS;
         gaps.add(path, 'assumed');
         files.makeDirectory(path);
         return SUCCESS;

@@ -1,4 +1,14 @@
-/** Runs the command of a container in the interpreter. Import this module with `import()`: it loads just-bash. */
+/**
+ * Runs the command of a container in the interpreter. Import this module with `import()`: it loads just-bash.
+ *
+ * This directory uses three terms of its own:
+ * - A **gap** is something that a script uses and ottla cannot provide: a program, file or variable of the image, or another
+ *   service. After a gap, `exec` deletes nothing, and an init script shortens no retention.
+ * - A **probe** is a command that ottla inserts into the script before it runs. It calls back into `probes.ts`, for example
+ *   to report an unset variable as a gap.
+ * - A **route** says where the stdin, stdout or stderr of a command leads: to the script's own stream, a pipe, a file or
+ *   /dev/null. just-bash does not tell its programs that.
+ */
 
 import { interpreterFiles } from './bash/file-adapter.ts';
 import { Interpreter } from './bash/interpreter.ts';
@@ -10,7 +20,7 @@ import { setUpImage } from './image.ts';
 import { Probes } from './probes.ts';
 import { dispatch, PROGRAMS } from './programs/dispatch.ts';
 import { ScriptRun } from './script-run.ts';
-import { isShell } from './tools.ts';
+import { isShell, splitAtTools } from './tools.ts';
 
 const TERMINATED: Result = { code: 143 };
 
@@ -19,7 +29,10 @@ function withJoinedScript(command: readonly string[], isInit: boolean): readonly
   const start = command.findIndex((word, i) => /^-\w*c$/.test(word) && command.slice(0, i).some(isShell)) + 1;
   const script = command[start] ?? '';
   if (start === 0 || /^-|\$\{?[\d@*]/.test(script) || (!isInit && /\s/.test(script))) return command;
-  return [...command.slice(0, start), command.slice(start).join(' ')];
+  const words = command.slice(start);
+  // The line ends are gone, so `echo` or `sleep` would take the first tool as an argument.
+  const commands = isInit && /^(?:echo|printf|sleep|cd|set)\b/.test(script) ? splitAtTools(words) : [words];
+  return [...command.slice(0, start), commands.map((each) => each.join(' ')).join('\n')];
 }
 
 /** Writes output that leads to the script's own streams at once. Returns what the interpreter has to pass on. */

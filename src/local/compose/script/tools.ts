@@ -42,6 +42,27 @@ export function toolOfCommand(
     : { name, args };
 }
 
+/** The options of kafka-topics, kafka-configs and kafka-acls that take no value. */
+const SWITCH =
+  /^--(?:create|alter|delete|list|describe|add|remove|all|force|if-(?:not-)?exists|producer|consumer|cluster|idempotent|exclude-internal|entity-default|\w+-defaults)$/;
+
+/**
+ * Separates the commands that YAML or an unquoted `command` has put on one line. One begins at a tool with an option, and
+ * at `echo` or `sleep`, unless that word is the value of an option.
+ */
+export function splitAtTools(words: readonly string[]): string[][] {
+  const commands: string[][] = [];
+  for (const [i, word] of words.entries()) {
+    const previous = words[i - 1] ?? '';
+    const isValue = /^--\w[^=]*$/.test(previous) && !SWITCH.test(previous);
+    const isProgram =
+      /^(?:echo|sleep)$/.test(word) || (toolNameOf(word) !== undefined && words[i + 1]?.startsWith('-'));
+    if (i === 0 || (isProgram && !isValue)) commands.push([]);
+    commands.at(-1)?.push(word);
+  }
+  return commands;
+}
+
 /** True for a call that changes nothing. Scripts use such calls to wait for the broker, or to show their result. */
 export function isReadOnly({ name, args }: ToolCall): boolean {
   if (name.endsWith('console-consumer')) return !args.some((arg) => /^--group\b|group\.id=/.test(arg));

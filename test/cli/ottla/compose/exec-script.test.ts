@@ -39,7 +39,23 @@ test('-e beats the service, and takes the value of the caller for a bare name', 
 
 test.each([
   ['kafka-topics "$OTHER.*"', '$OTHER'],
-  ['kafka-topics $OTHER', '$OTHER'],
+  ['kafka-topics "$OTHER"', '$OTHER'],
+  ['kafka-topics $JAVA_HOME', '$JAVA_HOME'],
+  ['kafka-topics a$OTHER', '$OTHER'],
+  ['P=$OTHER; kafka-topics "$P.*"', '$OTHER'],
+  ['P=$USER; echo $P; kafka-topics $P', '$USER'],
+  ['P="--topic $OTHER.*"; kafka-topics $P', '$OTHER'],
+  ['export P=a$OTHER; kafka-topics $P', '$OTHER'],
+  ['P=$OTHER; Q="$P.*"; kafka-topics $Q', '$OTHER'],
+  ['export P=$OTHER; sh -c \'[ "$P" ]\' && exit; kafka-topics', '$OTHER'],
+  [`P=$OTHER; N=P; kafka-topics "\${!N}.*"`, '$OTHER'],
+  ['eval \'P=$OTHER\'; kafka-topics "$P.*"', '$OTHER'],
+  ['f() { echo $OTHER; }; kafka-topics "$(f).*"', '$OTHER'],
+  [`kafka-topics "$(sh -c 'echo $OTHER').*"`, '$OTHER'],
+  ['echo $OTHER > /tmp/p; kafka-topics "$(cat /tmp/p).*"', '$OTHER'],
+  ['{ echo $OTHER; } | grep -q a || kafka-topics', '$OTHER'],
+  ['printf -v P %s "$OTHER"; kafka-topics "$P.*"', '$OTHER'],
+  ['for p in $OTHER; do exit; done; kafka-topics', '$OTHER'],
   [`kafka-topics "\${OTHER%%-*}.*"`, '$OTHER'],
   [`kafka-topics \${#OTHER}`, '$OTHER'],
   [`kafka-topics "\${EMPTY:-$OTHER}.*"`, '$OTHER'],
@@ -85,7 +101,29 @@ test('a variable that the service lacks is empty for a call that deletes and alt
     'kafka-acls --remove',
     'kafka-delete-records',
   ])
-    await expect(argsOf(`${call} $EXTRA`)).rejects.toThrow('$EXTRA is unknown');
+    await expect(argsOf(`${call} a$EXTRA`)).rejects.toThrow('$EXTRA is unknown');
+});
+
+test.each([
+  'kafka-topics $OTHER',
+  `kafka-topics \${OTHER}`,
+  'P="$OTHER"; kafka-topics $P',
+  'export P="$OTHER $MORE"; Q=" $P"; kafka-topics $Q',
+  'x=$(kafka-topics $OTHER --list); kafka-topics',
+  'echo "Deleting as $USER" >&2; kafka-topics',
+  'say() { printf "%s\\n" "$OTHER"; }; say; kafka-topics',
+  'if true; then echo $OTHER 2>/dev/null; fi; kafka-topics',
+  'WHO=user-$USER; echo "$WHO"; kafka-topics',
+])('%s runs with --delete, and names the variable', async (script) => {
+  const { calls, stderr } = await execScript(`${script} --delete`);
+  expect([calls.at(-1), stderr]).toEqual([
+    ['kafka-topics', '--delete'],
+    expect.stringMatching(/\$(?:OTHER|USER|JAVA_HOME)/),
+  ]);
+});
+
+test('set -u rejects an optional variable, as in bash', async () => {
+  await expect(argsOf('set -u; kafka-topics $OTHER')).rejects.toThrow('OTHER: unbound variable');
 });
 
 test.each([
@@ -132,6 +170,10 @@ test('after a missing program, tools may read but not create or produce', async 
 
 test.each([
   'export KAFKA_OPTS="$KAFKA_OPTS -Da=b"',
+  'export PATH=$JAVA_HOME/bin:$OTHER:$PATH',
+  'KAFKA_OPTS="-Da=$JAVA_HOME"',
+  '$OTHER/bin/kafka-topics.sh --delete',
+  '"$JAVA_HOME/../kafka/bin/kafka-topics.sh" --delete',
   '. /etc/image.env',
   'cd /opt/kafka/bin',
   'echo $HOSTNAME',

@@ -10,8 +10,7 @@ export const LOADED = '__ottla_loaded';
 export const FILE_VARIABLE = '__ottla_file';
 
 /** The builtins that run no other command. */
-export const PLAIN_BUILTINS =
-  `: [ break compgen continue declare dirs exit export false getopts hash let local popd pushd
+export const PLAIN_BUILTINS = `: [ break compgen continue declare dirs exit export false getopts hash let local popd
   readonly return set shift shopt test true type typeset unset`.split(/\s+/);
 
 /** just-bash takes the first argument as the command when the name expands to nothing. It would not split `"$@"` there. */
@@ -21,6 +20,7 @@ __ottla_run() {
   case \${1-} in
     '') return $(($# ? 127 : 0)) ;;
     ${PLAIN_BUILTINS.map((name) => `'${name}'`).join('|')}) \${__ottla_none-} "$@"; return ;;
+    pushd) ${HOOK_PATH} directory "$@"; \${__ottla_none-} "$@"; return ;;
     source | .) shift; ${HOOK_PATH} source "$@" && ${LOADED}; return ;;
     eval) shift; ${HOOK_PATH} eval "$@" && ${LOADED}; return ;;
   esac

@@ -26,6 +26,7 @@ import {
   textOf,
   type Word,
 } from './tree.ts';
+import { unusedValuesIn } from './unused-values.ts';
 import { withValueProbes } from './value-probes.ts';
 
 /** True for `while true` without a way out. */
@@ -117,9 +118,9 @@ export class Rewriter {
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const skipsRecords = this.#isInit && nodes.some(isProducer);
-    const probed = mapChildren(skipsRecords ? mapTree(tree, withoutSampleData) : tree, (node) =>
-      withValueProbes(node, { isUnknownVariable: this.#isUnknownVariable }),
-    );
+    const script = skipsRecords ? mapTree(tree, withoutSampleData) : tree;
+    const scope = { isUnknownVariable: this.#isUnknownVariable, unused: unusedValuesIn(script, routes === undefined) };
+    const probed = mapChildren(script, (node) => withValueProbes(node, scope));
     const hooked = mapTree(probed, (node) =>
       this.#hooked(this.#probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
     );

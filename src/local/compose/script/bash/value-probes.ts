@@ -3,6 +3,7 @@ import { HOOK_PATH } from './prelude.ts';
 import {
   assignment,
   command,
+  literal,
   mapChildren,
   mapTree,
   type Node,
@@ -17,10 +18,9 @@ import {
   type Word,
   word,
 } from './tree.ts';
+import type { Use } from './unused-values.ts';
 
 const SHELL_VARIABLE = /^(?:[0_]|RANDOM|SECONDS|LINENO|E?UID|PPID|FUNCNAME|PIPESTATUS|BASH\w*)$/;
-/** No tool of ottla reads these. */
-const JVM_VARIABLE = /^(?:(?:KAFKA|JAVA)_(?:(?:HEAP|JMX|LOG4J|JVM_PERFORMANCE)_)?OPTS|CLASSPATH)(?:=|$)/;
 const FILE_TEST = /^-[defhrswxLS]$/;
 const EMPTY_TEST = /^-[nz]$/;
 const NUMBER_TEST = /^-(?:eq|ne|[lg][te])$/;
@@ -29,6 +29,8 @@ const HANDLES_UNSET = /^(?:DefaultValue|AssignDefault|UseAlternative|ErrorIfUnse
 interface Scope {
   /** True for a variable that the container may have, although ottla has no value. */
   readonly isUnknownVariable: (name: string) => boolean;
+  /** The expansions of unused-values.ts. */
+  readonly unused: ReadonlyMap<Node, Use>;
   /** The arguments of a function are always known. */
   readonly isInFunction?: boolean;
   /** True where the script expects that a variable may be unset. */
@@ -59,6 +61,12 @@ function probedExpansion(node: Extract<Part, { type: 'ParameterExpansion' }>, sc
   const list = /^(\w+)\[[@*]\]$/.exec(name)?.[1];
   if (list !== undefined && isProbed(list, scope) && scope.isUnknownVariable(list))
     return [probe('optional', list), node];
+  // The image sets the variable that `${KAFKA_VERSION:?}` requires.
+  if (operation?.type === 'ErrorIfUnset' && isProbed(name, scope) && scope.isUnknownVariable(name))
+    return [
+      probe('unset', name),
+      { ...node, operation: { type: 'UseAlternative', checkEmpty: false, word: word(node) } },
+    ];
   if (scope.isOptional || HANDLES_UNSET.test(operation?.type ?? ''))
     return isProbed(name, scope) && scope.isUnknownVariable(name) ? [probe('optional', name), node] : [node];
   if (!isProbed(name, scope)) return operation && /^\d+$/.test(name) ? [placeholderOf(name), node] : [bound];
@@ -100,7 +108,9 @@ function keepingStatus<T extends Node>(node: T): T {
   if (status?.type !== 'ParameterExpansion') return node;
   const assignments = [assignment('__ottla_keep', word(status))];
   return mapTree(node, (each) =>
-    each.type === 'SimpleCommand' && nameOf(each) === HOOK_PATH ? { ...each, assignments } : each,
+    each.type === 'SimpleCommand' && nameOf(each) === HOOK_PATH
+      ? { ...each, assignments: [...each.assignments, ...assignments] }
+      : each,
   );
 }
 
@@ -118,8 +128,6 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
       return below(node, { isInFunction: true });
     case 'CommandSubstitution':
       return below(node, { isOptional: false });
-    case 'Assignment':
-      return below(node, { isOptional: JVM_VARIABLE.test(node.name) });
     case 'ConditionalCommand':
       return keepingStatus(below(node));
     case 'Case': {
@@ -129,8 +137,6 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
     case 'CondUnary':
       return { ...node, operand: operand(node.operator, node.operand) };
     case 'SimpleCommand':
-      if (nameOf(node) === 'export')
-        return below(node, { isOptional: node.args.every(({ parts }) => JVM_VARIABLE.test(textOf(parts[0]) ?? '')) });
       if (nameOf(node) !== '[' && nameOf(node) !== 'test') return keepingStatus(below(node));
       return keepingStatus({
         ...node,
@@ -140,8 +146,18 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
             : operand(textOf(node.args[i - 1]) ?? '', arg),
         ),
       });
-    case 'ParameterExpansion':
-      return probedExpansion(below(node), scope);
+    case 'ParameterExpansion': {
+      const use = isProbed(node.parameter, scope) ? scope.unused.get(node) : undefined;
+      if (use === undefined) return probedExpansion(below(node), scope);
+      if (use === 'ignored') return below(node);
+      // The caller of a function or a shell may capture what it prints.
+      const route = use === 'printed' ? word(variable('__ottla_stdout')) : literal('null');
+      const call = {
+        ...command(HOOK_PATH, 'unused', node.parameter),
+        assignments: [assignment('__ottla_route', route)],
+      };
+      return variable(node.parameter, outputOf(call));
+    }
     case 'ArithmeticExpansion': {
       const names = nodesIn(node).flatMap((each) =>
         each.type === 'ArithVariable' ? each.name : each.type === 'ArithBracedExpansion' ? each.content : [],

@@ -1,0 +1,138 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of shell scripts.
+/** Goal: each command of an init service changes only its own topic, in the cluster at its own address. */
+import { describe, expect, test } from 'vitest';
+import { splitWords } from '../../../src/local/compose/document/command-words.ts';
+import { effectsOfCommand, initContextOf } from '../../../src/local/compose/planning/init-script.ts';
+import type { ComposeFile } from '../../../src/local/compose/project/file.ts';
+import type { ComposeService } from '../../../src/local/compose/project/service.ts';
+import { initScript, serviceWith } from '../../support/scripts.ts';
+
+const FIRST = 'kafka-topics --create --topic events --config retention.ms=9 --if-not-exists';
+const SECOND = '/usr/bin/kafka-topics.sh --create --topic state --config cleanup.policy=compact';
+
+describe('the commands of a block', () => {
+  const topicsOf = async (command: readonly string[]) =>
+    Object.fromEntries((await initScript({ command })).topics.map(({ name, configs }) => [name, configs]));
+
+  test.for([
+    ['sh', '-c', ...splitWords(`${FIRST}\n${SECOND}`)],
+    ['sh', '-c', ...splitWords(`echo start\nsleep 5\n${FIRST} &&\n${SECOND}; echo done`)],
+    ['sh', '-c', ...splitWords(`${SECOND}\nsleep 1\n${FIRST}`)],
+    ['sh', '-c', FIRST, SECOND],
+    ['sh', '-c', `${FIRST} ${SECOND}`],
+    splitWords(`${FIRST}\n${SECOND}`),
+  ])('stay apart in %j', async (command) => {
+    expect(await topicsOf(command)).toEqual({
+      events: { 'retention.ms': '9' },
+      state: { 'cleanup.policy': 'compact' },
+    });
+  });
+
+  test.each(['kafka-events', 'echo'])('one command on several lines creates the topic %s', async (name) => {
+    const lines = splitWords(`kafka-topics\n  --create\n  --topic\n  ${name}\n  --config a=b`);
+    for (const command of [lines, ['sh', '-c', ...lines]])
+      expect(await topicsOf(command)).toEqual({ [name]: { a: 'b' } });
+  });
+
+  test('a later one gets a warning, and shortens no retention', async () => {
+    const command = splitWords(`sh -c ${FIRST} || kafka-configs --alter --topic events --add-config retention.ms=1`);
+    expect(await initScript({ command })).toMatchObject({
+      configs: [{ isGuess: true }],
+      warnings: [expect.stringContaining('would fail in Docker')],
+    });
+  });
+});
+
+test.each([
+  'pushd /opt/kafka_2.13-2.8.1/bin && ./kafka-topics.sh --create --topic a && popd',
+  'pushd /tmp; pushd /opt/none >/dev/null; popd; popd; [ "$PWD" = / ] && kafka-topics --create --topic a',
+  '/opt/kafka_2.13-${KAFKA_VERSION:?}/bin/kafka-topics.sh --create --topic a',
+  'set -eu; : "${KAFKA_VERSION:?is needed}"; kafka-topics --create --topic a',
+  'KAFKA_VERSION=a; kafka-topics --create --topic "${KAFKA_VERSION:?}"',
+])('%s creates the topic', async (script) => {
+  expect((await initScript({ command: ['bash', '-c', script] })).topics).toMatchObject([{ name: 'a' }]);
+});
+
+test.each(['${OTHER:?}', '${KAFKA_VERSION:?}'])('no topic is named after the missing %s', async (value) => {
+  const command = ['bash', '-c', `kafka-topics --create --topic a${value}`];
+  expect(await initScript({ command })).toMatchObject({
+    topics: [],
+    warnings: expect.arrayContaining([expect.any(String)]),
+  });
+});
+
+describe('the address of a command', () => {
+  const server = (name: string, fields: Partial<ComposeService>) => serviceWith({ name, hostNames: [name], ...fields });
+  const allServices = [
+    server('kafka', {
+      hostNames: ['kafka', 'alias'],
+      ports: [{ host: 19092, container: 9094 }],
+      environment: { KAFKA_ADVERTISED_LISTENERS: 'IN://kafka:29092,OUT://192.168.99.100:19092' },
+    }),
+    server('backup', { ports: [{ host: 9300, container: 9092 }] }),
+    server('zookeeper', { image: 'zookeeper' }),
+    server('proxy', { image: 'nginx' }),
+  ];
+  const run = (line: string, isOnHostNetwork = false, caller = server('init', { isOnHostNetwork })) =>
+    effectsOfCommand(
+      Object.assign(caller, { command: ['sh', '-c', line] }),
+      initContextOf({ allServices } as unknown as ComposeFile, undefined),
+    );
+
+  test.for([
+    ['alias:29092', false, 'alias:29092'],
+    ['proxy:1', false, 'proxy:1'],
+    ['localhost:29092', false, 'kafka:29092'],
+    ['PLAINTEXT://localhost:9300', true, 'backup:9092'],
+    ['host.docker.internal:19092', false, 'kafka:9094'],
+    ['192.168.99.100:19092', false, 'kafka:9094'],
+    ['shop_backup_1:9092', false, 'backup:9092'],
+  ] as const)('%s leads into the project (host network: %s)', async ([address, isOnHost, bootstrapServer]) => {
+    for (const option of [`--bootstrap-server ${address}`, `--bootstrap-server=${address}`])
+      expect((await run(`kafka-topics --create --topic a ${option}`, isOnHost)).topics).toMatchObject([
+        { bootstrapServer },
+      ]);
+  });
+
+  test("localhost in a broker's script is that broker", async () => {
+    const { topics } = await run(
+      'kafka-server-start.sh & kafka-topics --create --topic a --bootstrap-server localhost:9092',
+      false,
+      allServices[1],
+    );
+    expect(topics).toMatchObject([{ bootstrapServer: 'backup:9092' }]);
+  });
+
+  test.for([
+    ['localhost:9500', true],
+    ['localhost:9092', true],
+    ['localhost:9500', false],
+    ['host.docker.internal:9092', false],
+    ['kafka.staging.invalid:9092', false],
+    ['10.0.0.5:19092', false],
+    ['other:9092', false],
+  ] as const)('%s changes nothing in the project (host network: %s)', async ([address, isOnHost]) => {
+    const calls = [
+      'kafka-topics --create --topic a',
+      'kafka-configs --alter --topic a --add-config retention.ms=1',
+      'kafka-configs --alter --user a --add-config "SCRAM-SHA-256=[password=b]"',
+      'kafka-acls --add --allow-principal User:a --topic a',
+    ];
+    expect(await run(calls.map((call) => `${call} --bootstrap-server ${address}`).join(';'), isOnHost)).toMatchObject({
+      topics: [],
+      configs: [],
+      grants: [],
+      warnings: [expect.stringContaining(`the cluster at ${address}`)],
+    });
+  });
+
+  test.for([
+    ['--zookeeper zookeeper:2181/chroot', 1],
+    ['--zookeeper localhost', 1],
+    ['--zookeeper zk.staging.invalid:2181', 0],
+    ['--authorizer-properties zookeeper.connect=zookeeper:2181', 1],
+    ['--authorizer-properties zookeeper.connect=zk.staging.invalid:2181', 0],
+  ] as const)('%s adds %i ACLs', async ([option, count]) => {
+    expect((await run(`kafka-acls ${option} --add --allow-principal User:a --topic a`)).grants).toHaveLength(count);
+  });
+});
