@@ -16,6 +16,13 @@ export interface Result {
 
 export const SUCCESS: Result = { code: 0 };
 
+export interface FileStreams {
+  /** The path in the container. */
+  readonly stdin?: string | undefined;
+  readonly stdout?: ((part: Buffer) => void) | undefined;
+  readonly stderr?: ((part: Buffer) => void) | undefined;
+}
+
 export interface Call {
   readonly name: string;
   readonly args: readonly string[];
@@ -27,6 +34,8 @@ export interface Call {
   readonly routes: Routes;
   /** The buffered input; empty when the route is `stdin`. */
   readonly stdin: Buffer;
+  /** For a Kafka tool: the files of its own redirections, which bypass the interpreter's buffers. */
+  readonly streams?: FileStreams;
   /** Runs a script in a new shell. `argv` starts with `$0`. */
   shell(call: Call, script: string, argv: readonly string[]): Promise<Result>;
   /** Runs the interpreter's own program of this name. */

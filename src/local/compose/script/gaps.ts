@@ -10,6 +10,9 @@ export type GapKind = 'assumed' | 'missing';
 /** Only letters and digits, so that word splitting keeps it whole. */
 const PLACEHOLDER = /ottlaunknown(\d+)x/gi;
 
+/** For a value that is unknown before any script runs. */
+export const UNNAMED_PLACEHOLDER = 'ottlaunknown999999x';
+
 export const placeholderIn = (text: string): string | undefined => text.match(PLACEHOLDER)?.[0];
 
 export class Gaps {

@@ -27,14 +27,20 @@ const TOOLS =
     .split(/\s+/)
     .flatMap((name) => [`kafka-${name}`, `kafka-${name}.sh`]);
 
+const homeOf = (image: string): string => (/confluent|cp-|apache/.test(image) ? '/home/appuser' : '/');
+
+export function startDirectoryOf({ image, workingDirectory }: ScriptHost['service']): string {
+  return workingDirectory ?? (image.includes('apache') ? '/' : homeOf(image));
+}
+
 /** Creates the files of the image, and returns the first directory and the variables of a command. */
 export function setUpImage(
   { service, files, gaps, env }: ScriptHost,
   programs: readonly string[],
 ): { cwd: string; env: Variables } {
   const kafkaHome = service.image.includes('bitnami') ? '/opt/bitnami/kafka' : '/opt/kafka';
-  const home = /confluent|cp-|apache/.test(service.image) ? '/home/appuser' : '/';
-  const cwd = service.workingDirectory ?? (service.image.includes('apache') ? '/' : home);
+  const home = homeOf(service.image);
+  const cwd = startDirectoryOf(service);
   for (const path of [cwd, home, '/tmp', '/etc/kafka', '/dev/fd']) files.provide(path, { kind: 'directory' });
   files.provide('/dev/null', { kind: 'file' });
   files.provide('/bin', { kind: 'link', content: Buffer.from('/usr/bin') });
