@@ -84,7 +84,8 @@ describe('bans', () => {
     {
       what: "recursive removal of directories; removeOwnFiles removes only ottla's files",
       pattern: /\brm(?:Sync|dirSync)?\([^\n]*\brecursive\b|\brimraf\b/,
-      except: [],
+      // Scripts choose the names in a container or volume, and all that is in there belongs to it.
+      except: ['local/compose/container/stored-files.ts'],
     },
     {
       what: 'difference between systems or runtimes outside base/system/',

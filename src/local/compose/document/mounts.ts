@@ -13,6 +13,7 @@ export interface VolumeMount {
   readonly isExternal: boolean;
   /** The text of a secret or config that has no file. */
   readonly content?: string;
+  readonly isTmpfs?: true;
 }
 
 /** A Windows path with a drive letter, or a UNC path. */
@@ -86,6 +87,19 @@ export function withAbsoluteSource(volume: unknown, directory: string, home: str
 /** True for a directory itself and for everything below it. Both are normalized container paths. */
 export function isWithin(path: string, directory: string): boolean {
   return path === directory || path.startsWith(directory === '/' ? directory : `${directory}/`);
+}
+
+/** The mounts of a container: those of its service, and each tmpfs. */
+export function mountsWithTmpfs(service: {
+  readonly mounts: readonly VolumeMount[];
+  readonly tmpfsPaths?: readonly string[];
+}): VolumeMount[] {
+  const { mounts, tmpfsPaths = [] } = service;
+  const tmpfsAt = (target: string): VolumeMount => {
+    const isReadOnly = mounts.some((mount) => mount.target === target && mount.isReadOnly);
+    return { source: '', target, isReadOnly, isExternal: false, isTmpfs: true };
+  };
+  return [...mounts.filter(({ target }) => !tmpfsPaths.includes(target)), ...tmpfsPaths.map(tmpfsAt)];
 }
 
 /** The mount through which a container sees a normalized path. */
