@@ -7,6 +7,7 @@ import { knownTopics } from '../../common/base/system/files/own-partitions.ts';
 import { removeDataDir } from '../../common/base/system/files/safe-removal.ts';
 import { hasMetadataRecords } from '../../common/configs/log-dirs.ts';
 import { ClusterError, ClusterLayout } from '../../local/cluster/layout.ts';
+import { purgeStoredFiles } from '../../local/compose/container/stored-files.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
 import { clustersOf } from '../instance.ts';
@@ -34,10 +35,14 @@ function hasStaleFiles(layout: ClusterLayout): boolean {
   );
 }
 
-/** Returns the files that stay in each directory, because ottla did not create them. */
+/**
+ * Returns the files that stay in each directory, because ottla did not create them.
+ * @param keepsStoredFiles true to keep the files in the containers and volumes of a compose project
+ */
 export async function purgeInstance(
   instance: LocalInstance,
   context: LifecycleContext,
+  { keepsStoredFiles = false } = {},
 ): Promise<Map<string, string[]>> {
   const { name, nodes } = instance;
   const clusters = clustersOf(instance);
@@ -59,6 +64,9 @@ export async function purgeInstance(
       ? new ClusterError(`the data of ${name} cannot be removed: ${error.message}`)
       : error;
   }
+  // They go first, because a repeated purge finds them only through a cluster.
+  const ofProject = clusters.filter(({ layout }) => instance.kind === 'compose' || layout.hasComposeState());
+  if (!keepsStoredFiles) purgeStoredFiles(ofProject.map(({ path }) => path));
   for (const { path, layout } of clusters) {
     if (!instance.isMissing || hasStaleFiles(layout))
       remainingFiles.set(path, new ClusterLayout(path, nodeFileSystem).purge());
