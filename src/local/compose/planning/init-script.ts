@@ -7,6 +7,7 @@ import { TextError } from '../../../common/base/text/decode.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ContainerFiles } from '../container/container-files.ts';
 import { serviceKindOf } from '../container/images.ts';
+import { mountsWithTmpfs } from '../document/mounts.ts';
 import type { ComposeFile } from '../project/file.ts';
 import type { ComposeService } from '../project/service.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from '../script/call.ts';
@@ -200,9 +201,9 @@ async function interpret(
 class InitFiles extends ContainerFiles {
   readonly #texts: Set<string>;
 
-  constructor({ mounts, command }: ComposeService) {
-    super(mounts);
-    this.#texts = new Set([command.join(' ')]);
+  constructor(service: ComposeService) {
+    super(mountsWithTmpfs(service));
+    this.#texts = new Set([service.command.join(' ')]);
   }
 
   get passwordLines(): number {
