@@ -8,6 +8,7 @@ import { confirmDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from '../cluster/print.ts';
 import type { ComposeContext } from './context.ts';
 import { allNodes, forEachCluster, instanceOfProject, isRunning, orphansOf, processesOf } from './context.ts';
+import { isVolume, removeContainers, removeVolumes } from './created-containers.ts';
 import type { ProjectCluster } from './project.ts';
 import { removeClusters } from './remove-clusters.ts';
 import { defineSubcommand, SERVICES_ARGUMENT } from './subcommand.ts';
@@ -38,8 +39,14 @@ export const rm = defineSubcommand({
   isDisruptive: true,
   async run(context, services, { force, stop }: { readonly force?: true; readonly stop?: true }) {
     const names = processesOf(context, services).flatMap((node) => (stop || !isRunning(node) ? node.service : []));
+    if (names.length > 0 && !force && context.io.terminal.stdin)
+      await confirmDeletion(context.io, `Remove ${safeLine(names.join(', '))}?`);
+    const nodes = allNodes(context.project.clusters());
+    const isNamed = (name: string): boolean => services.length === 0 || services.includes(name);
+    // A service that ottla does not run has stopped with the last broker.
+    if (stop || !nodes.some(isRunning))
+      removeContainers(context, (name) => isNamed(name) && nodes.every(({ service }) => service !== name));
     if (names.length === 0) return eventResult('there is no stopped service to remove');
-    if (!force && context.io.terminal.stdin) await confirmDeletion(context.io, `Remove ${safeLine(names.join(', '))}?`);
     return takeDown(context, names, {});
   },
 });
@@ -52,7 +59,7 @@ async function takeDown(
   const { io, project, lifecycle, hasLateOptions } = context;
   const instance = services.length === 0 ? instanceOfProject(context) : undefined;
   await (instance?.isMissing && volumes
-    ? purgeInstance(instance, lifecycle)
+    ? purgeInstance(instance, lifecycle, { keepsStoredFiles: true })
     : killNodesWithLostData(instance, lifecycle));
   const all = project.clusters();
   const selectedNodes = processesOf(context, services);
@@ -76,6 +83,14 @@ async function takeDown(
     await forEachCluster(sharedNodes, context, stopInstance);
     results.push(`${sharedNodes.map(({ service }) => service).join(', ')} stopped; the data stays with the cluster`);
   }
+  const removed = [...allNodes(fullClusters), ...sharedNodes].map(({ service }) => service);
+  const isRemoved = (name: string): boolean =>
+    removed.includes(name) ||
+    (services.length > 0 ? services.includes(name) : allNodes(all).every(({ service }) => service !== name));
+  removeContainers(context, isRemoved);
+  if (volumes) removeVolumes(context, all, isRemoved, services.length === 0);
+  if (fullClusters.length > 0 && services.length === 0 && project.files.list().some(isVolume))
+    printNotes(io, safeLine(`the files of volumes stay in ${project.files.directory}`));
   const running = allNodes(all).flatMap((node) => (isRunning(node) ? node.service : []));
   if (running.length > 0 && services.length === 0)
     printNotes(io, `left running, not in these files: ${running.join(', ')} (--remove-orphans)`);

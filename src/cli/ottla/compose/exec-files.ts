@@ -6,6 +6,7 @@ import { attempt } from '../../../common/base/errors.ts';
 import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../common/base/system/files/safe-removal.ts';
 import type { ContainerFiles, FileEntry } from '../../../local/compose/container/container-files.ts';
+import { placeholderIn } from '../../../local/compose/script/gaps.ts';
 import { CommandError } from '../../framework/error.ts';
 
 export const CONFIG_OPTION = /^--?(?:command-config|(?:producer|consumer)[.-]config)$/;
@@ -16,13 +17,15 @@ interface FileScope {
   readonly files: ContainerFiles;
   /** The working directory in the container; undefined when relative paths mean this machine. */
   readonly cwd: string | undefined;
+  /** Where the tool looks next: the directory in which the scripts of the image start. */
+  readonly otherCwd?: string;
   /** Where the tool looks on this machine for a file that the container lacks. */
   readonly hostCwd: string;
   /** Set for a tool in a script. Of this machine, it gets only a file whose path the user has typed. */
   readonly script?: {
     readonly commandLine: string;
     readonly onHostFile: (path: string) => void;
-    /** Sees each file that exists only in memory. */
+    /** Sees the content of each file outside the bind mounts. */
     readonly onCopy: (content: Buffer) => void;
   };
 }
@@ -48,28 +51,44 @@ export class ToolFiles {
       return resolve(hostCwd, path);
     }
     const entry = this.#entryOf(path);
-    if (entry?.host) return entry.host.path;
-    if (entry?.kind !== 'file') return undefined;
-    const content = entry.content ?? Buffer.alloc(0);
-    script?.onCopy(content);
-    return this.write(posix.basename(path), content);
+    if (entry?.kind !== 'file') return entry?.host?.path;
+    if (entry.isStored || !entry.host) this.#checkKnown(path);
+    return entry.host?.path ?? this.write(posix.basename(path), entry.content ?? '');
   }
 
   /** True for a file that the tool gets from outside the container. */
   isOnHost(path: string, isStore = false): boolean {
     const { files, cwd, hostCwd, script } = this.#scope;
     const entry = this.#entryOf(path);
-    if (entry?.host || entry?.kind === 'file' || !nodeFileSystem.exists(resolve(hostCwd, path))) return false;
+    if (!nodeFileSystem.exists(resolve(hostCwd, path))) return false;
+    // The interactive shell writes `> /tmp/FILE` to this machine, and the later write counts.
+    if (cwd === undefined && entry?.isStored)
+      return (nodeFileSystem.modifiedMs(resolve(hostCwd, path)) ?? 0) > Number(entry.host?.mtime);
+    if (entry?.host || entry?.kind === 'file') return false;
     if (script === undefined) return true;
     const isTyped = isStore || script.commandLine.includes(path);
     const mayLeaveMount = files.isMounted(path.startsWith('..') ? `${cwd}/${path}` : path);
     return isTyped && !mayLeaveMount;
   }
 
-  #entryOf(path: string): FileEntry | undefined {
+  #containerPathOf(path: string): string | undefined {
     const { files, cwd } = this.#scope;
     if (cwd === undefined && !path.startsWith('/')) return undefined;
-    return attempt(() => files.find(posix.resolve(cwd ?? '/', path)));
+    const paths = [cwd ?? '/', this.#scope.otherCwd ?? cwd ?? '/'].map((start) => posix.resolve(start, path));
+    return paths.find((each) => attempt(() => files.find(each)));
+  }
+
+  #entryOf(path: string): FileEntry | undefined {
+    return this.#scope.files.find(this.#containerPathOf(path) ?? '');
+  }
+
+  #checkKnown(path: string): void {
+    const { files, script } = this.#scope;
+    for (const chunk of files.chunks(this.#containerPathOf(path) ?? '')) {
+      script?.onCopy(chunk);
+      if (placeholderIn(chunk.toString('latin1')))
+        throw new CommandError('FILE_ERROR', `${path} has a value that ottla cannot provide`);
+    }
   }
 
   /** Throws CommandError for a file that a script cannot reach. */
@@ -78,7 +97,7 @@ export class ToolFiles {
     const found = path === '/dev/stdin' || path === '-' ? path : this.find(path, isStore);
     if (script === undefined) return found === undefined || found === resolve(hostCwd, path) ? path : found;
     if (found !== undefined) return found;
-    throw new CommandError('FILE_ERROR', `${path} is neither mounted nor written by this script`, {
+    throw new CommandError('FILE_ERROR', `${path} is neither mounted nor written by a script`, {
       hint: `Mount it in the service. A broker's own files are in its data directory on this machine.`,
     });
   }

@@ -1,8 +1,10 @@
 /** Runs the script of `ottla compose exec` or `run` with the streams of this process. */
+import { Readable } from 'node:stream';
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ContainerFiles, type MountGuard } from '../../../local/compose/container/container-files.ts';
+import type { ContainerStore } from '../../../local/compose/container/stored-files.ts';
 import type { ComposeService } from '../../../local/compose/project/service.ts';
 import type { Call, Result } from '../../../local/compose/script/call.ts';
 import { type GapKind, Gaps } from '../../../local/compose/script/gaps.ts';
@@ -24,6 +26,9 @@ export interface ExecScript {
     ComposeService,
     'name' | 'image' | 'mounts' | 'hostName' | 'workingDirectory' | 'isInInvalidLine'
   >;
+  readonly store?: ContainerStore;
+  /** True when the bind mounts may not be those of `up`. */
+  readonly hasDoubtfulMounts?: boolean;
   readonly isTerminal?: boolean;
   readonly variables: ContainerVariables;
   /** The error for a command whose own program ottla lacks. */
@@ -63,7 +68,13 @@ class ExecHost {
 
   constructor(script: ExecScript) {
     this.#script = script;
-    this.#files = new ContainerFiles(script.service.mounts, (change) => this.#guardMount(change));
+    this.#files = new ContainerFiles(script.service.mounts, {
+      guard: (change) => this.#guardMount(change),
+      store: script.store,
+      onFull: ({ message }) => {
+        this.#stop ??= new ScriptError(message);
+      },
+    });
     this.#input = new ScriptInput(script.io);
   }
 
@@ -136,13 +147,23 @@ class ExecHost {
     throw this.#stop;
   }
 
-  #guardMount({ path, content, isDestructive }: Parameters<MountGuard>[0]): void {
+  #guardMount({ path, content, isDestructive, isStored }: Parameters<MountGuard>[0]): void {
+    const consequence = `${this.#gaps.readable(path)} was not changed`;
+    if (this.#script.hasDoubtfulMounts && !isStored) {
+      this.#stop ??= usageError(
+        `${consequence}, because an earlier release has started the project with other files or variables, and maybe other mounts`,
+        hintText`The mounts are read-only until the next: [[ottla compose up -d]]`,
+      );
+      throw this.#stop;
+    }
     for (const data of [path, content]) this.#gaps.addFrom(data);
-    this.#rejectAfterGaps(`${this.#gaps.readable(path)} was not changed`, isDestructive ? undefined : 'missing');
+    // The listing of a volume is a gap, but `rm /backup/*` removes no file that Docker would keep.
+    const needsFacts = isStored ? this.#gaps.names().some((name) => name.startsWith('$')) : isDestructive;
+    this.#rejectAfterGaps(consequence, needsFacts ? undefined : 'missing');
   }
 
   async #runTool(call: Call, deadline: AbortSignal | undefined): Promise<Result> {
-    const { name, args, routes, cwd } = call;
+    const { name, args, routes, cwd, streams } = call;
     const consequence = `${name} was not run`;
     const checkKnown = (data: Buffer | string): void => {
       if (this.#gaps.addFrom(data) !== undefined) this.#rejectAfterGaps(consequence, 'missing');
@@ -155,20 +176,27 @@ class ExecHost {
     if (usesLogDirectories(call) && !args.some((arg) => arg === '--help' || files.isOnHost(arg)))
       throw usageError(`${consequence}, because a script cannot reach a node's log directories`);
     for (const data of [args.join(), call.stdin]) checkKnown(data);
+    const file = streams?.stdin;
+    for (const chunk of file ? this.#files.chunks(file) : []) checkKnown(chunk);
     if (mayDestroy(call)) this.#rejectAfterGaps(consequence);
     else if (!isReadOnly(call)) this.#rejectAfterGaps(consequence, 'missing');
     if (deadline === undefined && isEndless(call)) this.#checkEndless(call);
     if (call.variables.has('__ottla_is_job') && name.includes('consumer'))
       warn(io, `the script waits for ${name} despite the &; to run it alongside, use a second exec`);
-    const stdin =
-      routes.stdin !== 'stdin' ? call.stdin : name.endsWith('console-producer') ? this.#input.rest() : undefined;
-    const { isInterrupted, ...result } = await this.#script.runTool(call, files, { routes, stdin, deadline });
+    const input = file ? Readable.from(this.#files.chunks(file), { objectMode: false }) : call.stdin;
+    const stdin = routes.stdin !== 'stdin' ? input : name.endsWith('console-producer') ? this.#input.rest() : undefined;
+    const { isInterrupted, ...result } = await this.#script.runTool(call, files, {
+      routes,
+      stdin,
+      sinks: streams,
+      deadline,
+    });
     // The output so far still reaches a file.
     if (isInterrupted) this.#stop ??= new Interruption(result.code);
     return result;
   }
 
-  #checkEndless({ name, routes }: Call): void {
+  #checkEndless({ name, routes, streams }: Call): void {
     const { io, service } = this.#script;
     const limits = '--max-messages or --timeout-ms';
     if (routes.stdout === 'pipe')
@@ -176,7 +204,8 @@ class ExecHost {
         `${name} would never end, and a pipe in a script passes its data on only then`,
         hintText`Add ${limits}, or put the pipe outside: [[ottla compose exec -T ${shellWord(service.name)} ${name} ... | ...]]`,
       );
-    if (routes.stdout === 'file') warn(io, `the file is written when ${name} ends; press Ctrl-C, or add ${limits}`);
+    if (routes.stdout === 'file' && !streams?.stdout)
+      warn(io, `the file is written when ${name} ends; press Ctrl-C, or add ${limits}`);
   }
 }
 

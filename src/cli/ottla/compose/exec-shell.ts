@@ -9,15 +9,20 @@ import { readTextFile } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
+import type { ContainerStore } from '../../../local/compose/container/stored-files.ts';
+import type { VolumeMount } from '../../../local/compose/document/mounts.ts';
 import { shellQuote } from '../../../local/compose/script/call.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import type { ComposeOptions } from './context.ts';
+import { linkContainerFiles } from './exec-shell-files.ts';
 
 export interface ShellOptions extends ComposeOptions {
   readonly workdir?: string;
   /** True for `run`, whose container has the variables of today's file, and no node. */
   readonly isNewContainer?: true;
+  /** The -v options of `run`. */
+  readonly volume?: readonly string[];
 }
 
 interface Shell {
@@ -28,9 +33,13 @@ interface Shell {
   readonly env: NodeJS.ProcessEnv;
   /** The variables of the container. */
   readonly variables: Readonly<Record<string, string>>;
+  readonly mounts: readonly VolumeMount[];
+  readonly store: ContainerStore;
 }
 
 const KAFKA_HOMES = ['opt/kafka', 'opt/bitnami/kafka'];
+/** These take the absolute paths of the container's files. They change no file, so a read-only mount is safe from them. */
+const READERS = 'cat ls head tail wc grep less more stat diff jq';
 const STARTUP_FILE = '.shrc';
 /** The shell and the tools need this machine's values of these variables. */
 const HOST_VARIABLE =
@@ -64,9 +73,10 @@ function toolScript(name: string, { service, options }: Shell, cwd: string): str
   if (/-server-start\b/.test(name))
     return `#!/bin/sh\necho '${name}: this shell is no container. Leave it, and use ottla compose start.' >&2\nexit 1\n`;
   const { program, args } = ottlaCommand();
-  const exec = [program, ...args, 'compose', ...projectArguments(options), options.isNewContainer ? 'run' : 'exec']
-    .map(shellQuote)
-    .join(' ');
+  const subcommand = options.isNewContainer
+    ? ['run', ...(options.volume ?? []).flatMap((each) => ['-v', each])]
+    : ['exec'];
+  const exec = [program, ...args, 'compose', ...projectArguments(options), ...subcommand].map(shellQuote).join(' ');
   return `#!/bin/sh\ncd ${shellQuote(cwd)} && exec ${exec} --tool-directory "$OLDPWD" ${shellQuote(service)} ${name} "$@"\n`;
 }
 
@@ -89,8 +99,9 @@ exec ${ottla} "$@"
 }
 
 /**
- * Absolute container paths are emulated only for `cd` and for the tools themselves. The container's variables are not
- * exported, because their paths and options are not meant for this machine. `set -u` rejects those that only the image has.
+ * Absolute container paths are emulated only for `cd`, the {@link READERS} and the tools themselves. The shell's `> /tmp/FILE`
+ * writes to this machine, so the later of the two files counts. The container's variables are not exported,
+ * because their paths and options are not meant for this machine. `set -u` rejects those that only the image has.
  */
 function startupScript(tools: readonly string[], { service, options, env, variables }: Shell): string {
   const assignments = Object.entries(variables)
@@ -105,10 +116,24 @@ unset ENV HISTFILE PROMPT_COMMAND
 PS1='[your machine, as ${service.replaceAll(/[^\w.-]/g, '?')}] \${PWD##*/} $ '
 cd() {
   case \${1-} in
-    /opt | /opt/*) [ -d "$ottla_root$1" ] && set -- "$ottla_root$1" ;;
+    /?*) [ -d "$ottla_root$1" ] && set -- "$ottla_root$1" ;;
   esac
   command cd "$@"
 }
+ottla_read() {
+  for ottla_word; do
+    shift
+    case $ottla_word in
+      /tmp/*) [ -f "$ottla_word" -a "$ottla_word" -nt "$ottla_root$ottla_word" ] && set -- "$@" "$ottla_word" && continue ;;
+    esac
+    case $ottla_word in
+      /?*) [ -e "$ottla_root$ottla_word" ] && ottla_word=$ottla_root$ottla_word ;;
+    esac
+    set -- "$@" "$ottla_word"
+  done
+  command "$@"
+}
+for tool in ${READERS}; do eval "$tool() { ottla_read $tool \\"\\$@\\"; }"; done
 for tool in ${paths.join(' ')}; do
   if [ -n "$BASH" ]; then eval "$tool() { \${tool##*/} \\"\\$@\\"; }"; else alias "$tool=\${tool##*/}"; fi
 done 2>/dev/null
@@ -170,14 +195,17 @@ async function runShell(root: string, env: NodeJS.ProcessEnv, io: CommandContext
 export async function openShell(shell: Shell, io: CommandContext): Promise<number> {
   const root = mkdtempSync(join(tmpdir(), 'ottla-shell-'));
   const files = filesOf(shell, io);
+  let unlink: (() => void) | undefined;
   try {
     for (const [name, text] of files) {
       mkdirSync(dirname(join(root, name)), { recursive: true });
       writeFileSync(join(root, name), text, { mode: name.includes('/bin/') ? 0o700 : 0o600 });
     }
+    unlink = linkContainerFiles(root, shell.mounts, shell.store);
     const example = hintText`[[${shell.example}]]`;
     io.stderr.write(hintText`This is your own machine, not a container: commands can change your files.
 You are in the temporary directory ${safeLine(root)}.
+It links to the mounts and the files of the container.
 The Kafka tools are in opt/kafka/bin and on the PATH. They take the addresses that the service ${safeLine(shell.service)} would use:
   ${example}
 Type exit to leave.
@@ -185,6 +213,7 @@ Type exit to leave.
     await io.stderr.drained();
     return await runShell(root, shell.env, io);
   } finally {
+    unlink?.();
     removeUnchanged(root, files);
     if (existsSync(root)) io.stderr.write(`Your files stay in ${safeLine(root)}\n`);
   }

@@ -5,7 +5,7 @@ import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
 import { execScopeVariables } from '../../../local/compose/exec-scope.ts';
-import { MAX_BUFFER_BYTES, type Result, type Routes } from '../../../local/compose/script/call.ts';
+import { type FileStreams, MAX_BUFFER_BYTES, type Result, type Routes } from '../../../local/compose/script/call.ts';
 import { mayDestroy, type ToolCall } from '../../../local/compose/script/tools.ts';
 import { CommandError } from '../../framework/error.ts';
 import { type ComposeContext, nodesOf } from './context.ts';
@@ -31,6 +31,8 @@ interface ExecContainer {
 export interface ToolStreams {
   readonly routes?: Routes;
   readonly stdin?: Buffer | Readable | undefined;
+  /** These take the output as it comes, instead of the result. */
+  readonly sinks?: Omit<FileStreams, 'stdin'> | undefined;
   readonly deadline?: AbortSignal | undefined;
 }
 
@@ -86,10 +88,16 @@ export function invocationOf(
   return { env, args: tool ? [...bootstrapArgs, tool.name, ...rewriteArgsForHost(credentials, context, service)] : [] };
 }
 
-async function collect(stream: Readable | null | undefined, { name }: ToolCall): Promise<Buffer> {
+async function collect(
+  stream: Readable | null | undefined,
+  { name }: ToolCall,
+  sink: FileStreams['stdout'],
+): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of stream ?? []) {
+    sink?.(chunk);
+    if (sink) continue;
     chunks.push(chunk);
     size += chunk.length;
     if (size > MAX_BUFFER_BYTES)
@@ -97,7 +105,7 @@ async function collect(stream: Readable | null | undefined, { name }: ToolCall):
         'FAILED',
         `the output of ${name} exceeds the ${MAX_BUFFER_BYTES >> 20} MiB that a script can buffer`,
         {
-          hint: 'Put the pipe or redirection outside the script.',
+          hint: 'Redirect the tool itself to a file, or put the pipe outside the script.',
         },
       );
   }
@@ -109,7 +117,7 @@ export async function runTool(
   container: ExecContainer,
   tool: ToolCall,
   files: ToolFiles,
-  { routes, stdin, deadline }: ToolStreams = {},
+  { routes, stdin, sinks, deadline }: ToolStreams = {},
 ): Promise<ToolResult> {
   const { io } = container.context;
   try {
@@ -131,8 +139,8 @@ export async function runTool(
     deadline?.addEventListener('abort', child.terminate);
     const ended = Promise.all([
       child.exitCode,
-      collect(child.streams?.stdout, tool),
-      collect(child.streams?.stderr, tool),
+      collect(child.streams?.stdout, tool, sinks?.stdout),
+      collect(child.streams?.stderr, tool, sinks?.stderr),
     ]);
     const [code, stdout, stderr] = await ended.finally(() => {
       release();

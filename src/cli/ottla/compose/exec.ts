@@ -4,14 +4,16 @@ import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { decodeText } from '../../../common/base/text/decode.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ContainerFiles } from '../../../local/compose/container/container-files.ts';
+import { startDirectoryOf } from '../../../local/compose/script/image.ts';
 import { isShell as isShellProgram, toolOfCommand } from '../../../local/compose/script/tools.ts';
 import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { collect } from '../../framework/options/values.ts';
 import type { ReadyJson } from '../cluster/print.ts';
-import { type ComposeContext, nodesOf } from './context.ts';
+import type { ComposeContext } from './context.ts';
 import { addressInContainer, isListening } from './exec-addresses.ts';
+import { type OpenContainer, withContainer } from './exec-container.ts';
 import { ToolFiles } from './exec-files.ts';
 import type { ShellOptions } from './exec-shell.ts';
 import { invocationOf, runTool } from './exec-tool.ts';
@@ -39,7 +41,7 @@ export const exec = defineSubcommand<ExecOptions>({
   name: 'exec',
   summary: 'Run a Kafka tool, a script or a shell as if in the container of a service',
   description:
-    'The output and the exit code are those of the tool. A script runs in a built-in bash, which sees only the mounts of the service. On a terminal, sh or bash opens a shell on this machine, whose Kafka tools take the addresses of the compose file.',
+    'The output and the exit code are those of the tool. A script runs in a built-in bash, which sees only the mounts and files of the container. On a terminal, sh or bash opens a shell on this machine, whose Kafka tools take the addresses of the compose file.',
   arguments: { '<service>': 'Service name', '<command...>': 'A tool with its arguments, sh -c SCRIPT, or sh' },
   options: execOptions,
   ignoredOptions: `${IGNORED_OPTIONS} | --privileged | --index <n>`,
@@ -57,16 +59,23 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
   name: 'run',
   summary: 'Create the topics of an init service, or run a Kafka tool like exec',
   arguments: { '<service>': 'Service name', '[command...]': 'A tool with its arguments' },
-  options: execOptions,
+  options: () => [
+    ...execOptions(),
+    option('-v, --volume <volume>', 'Mount a directory, file or volume; repeatable', collect),
+  ],
   ignoredOptions:
-    `${IGNORED_OPTIONS} | --rm | --no-deps | --build | -P | --name <name> | -v, --volume <volume> | -p, --publish <port> | ` +
+    `${IGNORED_OPTIONS} | --rm | --no-deps | --build | -P | --name <name> | -p, --publish <port> | ` +
     '--remove-orphans | --quiet-pull | --use-aliases',
   examples: { 'ottla compose run init-kafka': 'Create the topics of a service again' },
   configure: (command) => command.passThroughOptions(),
   async run(context, [service = '', ...command], options) {
     if (command.length > 0)
       return { exitCode: await runCommand(context, service, command, { ...options, isNewContainer: true }) };
-    return (await import('./start-project.ts')).up(context, [service], { detach: true, mustRun: true });
+    return (await import('./start-project.ts')).up(context, [service], {
+      detach: true,
+      mustRun: true,
+      volume: options.volume,
+    });
   },
 });
 
@@ -74,15 +83,23 @@ export const run = defineSubcommand<ExecOptions, ReadyJson>({
  * Runs a Kafka tool, a script or a shell, as if in the container of a service. The tools are ottla's
  * implementations, and addresses from the compose file are translated to host addresses. Resolves to the exit code.
  */
-async function runCommand(
+function runCommand(
+  context: ComposeContext,
+  service: string,
+  command: readonly string[],
+  options: ExecOptions,
+): Promise<number> {
+  return withContainer(context, service, options, (opened) => runIn(opened, context, service, command, options));
+}
+
+async function runIn(
+  { mounts, store, hasDoubtfulMounts, ...settings }: OpenContainer,
   context: ComposeContext,
   service: string,
   command: readonly string[],
   options: ExecOptions,
 ): Promise<number> {
   const clusters = context.project.clusters();
-  // This rejects an unknown service.
-  nodesOf(context, [service]);
   const io = ioWith(context.io, { cwd: options.toolDirectory ?? context.io.cwd });
   const isShell = isInteractiveShell(command);
   const container = context.file?.services.find(({ name }) => name === service);
@@ -100,12 +117,13 @@ async function runCommand(
       hintText`${isShell ? 'A shell needs a terminal. ' : ''}Run a script with sh -c, or a Kafka tool: [[ottla compose exec ${shellWord(service)} ${example}]]`,
     );
   const target = { context: { ...context, io }, service, isNewContainer: options.isNewContainer === true };
-  const { image = '', mounts = [], hostName } = container ?? {};
-  const workingDirectory = options.workdir ? posix.resolve('/', options.workdir) : container?.workingDirectory;
-  const files = new ContainerFiles(mounts);
+  const { image, hostName } = settings;
+  const workingDirectory = options.workdir ? posix.resolve('/', options.workdir) : settings.workingDirectory;
+  const files = new ContainerFiles(mounts, { store });
   const toolFiles = new ToolFiles({
     files,
     cwd: options.toolDirectory ? undefined : (workingDirectory ?? '/'),
+    otherCwd: startDirectoryOf({ image, workingDirectory }),
     hostCwd: io.cwd,
   });
   const tool = toolOfCommand(command, files, workingDirectory);
@@ -115,9 +133,11 @@ async function runCommand(
   if (isShell && !piped && !(io.terminal.stdin && io.terminal.stdout)) throw noContainer();
   const { env } = invocationOf(target, undefined, toolFiles);
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
+  const isDoubtful = await hasDoubtfulMounts();
+  const shellMounts = mounts.map((mount) => (isDoubtful && mount.isExternal ? { ...mount, isReadOnly: true } : mount));
   if (isShell && !piped)
     return (await import('./exec-shell.ts')).openShell(
-      { service, options, example, env, variables: variables.values },
+      { service, options, example, env, variables: variables.values, mounts: shellMounts, store },
       io,
     );
   return (await import('./exec-script.ts')).runExecScript({
@@ -126,6 +146,8 @@ async function runCommand(
     command,
     variables,
     noContainer,
+    store,
+    hasDoubtfulMounts: isDoubtful,
     service: { name: service, image, mounts, hostName, workingDirectory, isInInvalidLine },
     isListening: (address) => isListening(address, context, service),
     runTool: (...args) => runTool(target, ...args),

@@ -7,9 +7,11 @@ import { Cluster, type ClusterEnvironment } from '../../../local/cluster/cluster
 import { ClusterError, ClusterLayout, requireDefaultDirectory } from '../../../local/cluster/layout.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
 import type { KeepsData, StoredLocation } from '../../../local/compose/container/data-location.ts';
+import { StoredFiles } from '../../../local/compose/container/stored-files.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from '../../../local/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import type { Containers } from './created-containers.ts';
 import { environmentDigest, environmentNames } from './exec-variables.ts';
 import { areSameServices, hasSameBroker, legacyProjectName } from './legacy-projects.ts';
 
@@ -39,6 +41,8 @@ export interface ComposeMetadata extends StoredLocation {
   readonly environmentDigests?: Readonly<Record<string, string>>;
   /** The names of these variables, where all were known. */
   readonly environmentNames?: Readonly<Record<string, readonly string[] | undefined>>;
+  /** The containers of the whole project. Not written up to version 0.8.0. */
+  readonly containers?: Containers;
 }
 
 /** The name of a user, with the compose file and the service that create it. */
@@ -124,6 +128,10 @@ export class ComposeProject {
     return this.#baseDir;
   }
 
+  get files(): StoredFiles {
+    return new StoredFiles(this.#baseDir);
+  }
+
   clusters(): ProjectCluster[] {
     const base = basename(this.#baseDir);
     const currentClusters = findClusters(
@@ -165,7 +173,7 @@ export class ComposeProject {
   }
 
   /** Saves a new or changed cluster. Throws ClusterError when the directory contains other files. */
-  write(planned: PlannedCluster<ProjectCluster>): ProjectCluster {
+  write(planned: PlannedCluster<ProjectCluster>, containers: Containers): ProjectCluster {
     const { spec, serviceNames, keepsData, dataLocation } = planned;
     const services = this.#file?.allServices ?? [];
     const digests = services.map((service) => [service.name, environmentDigest(service)]);
@@ -191,6 +199,7 @@ export class ComposeProject {
       hasMountedQuorum: previous === undefined || previous.hasMountedQuorum === true,
       environmentDigests: { ...previous?.environmentDigests, ...Object.fromEntries(digests) },
       environmentNames: { ...previous?.environmentNames, ...Object.fromEntries(names) },
+      containers,
     };
     writeComposeMetadata(cluster, metadata);
     return { directory, cluster, metadata, spec, serviceNames, keepsData, dataLocation, joinableQuorumKeys: [] };

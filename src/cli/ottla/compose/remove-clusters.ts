@@ -50,7 +50,9 @@ export async function removeClusters(
     if (keepsData === 'always' || (keepsData && !removesVolumes)) {
       retained.push({ directory, reason: reasonFor(location, removesVolumes) });
     } else {
-      const remainingFiles = await purgeInstance(instanceIn(directory, lifecycle.env), lifecycle);
+      const remainingFiles = await purgeInstance(instanceIn(directory, lifecycle.env), lifecycle, {
+        keepsStoredFiles: true,
+      });
       retainedFileNotes.push(remainingFilesMessage(directory, [...remainingFiles.values()].flat()));
     }
   }

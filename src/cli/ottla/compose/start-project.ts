@@ -53,6 +53,7 @@ import {
   requireFile,
   warnAll,
 } from './context.ts';
+import { type Containers, planContainers, removeContainers, withRunVolumes } from './created-containers.ts';
 import { applyGrants, existingUserChanges } from './grants.ts';
 import { logsOf, startedLines } from './print.ts';
 import type { ProjectCluster } from './project.ts';
@@ -64,7 +65,12 @@ export interface UpOptions extends StartFlags {
   readonly wait?: boolean;
   readonly start?: boolean;
   readonly forceRecreate?: boolean;
+  /** Which containers lose their files: none, the changed ones, or all. It restarts no node. */
+  readonly recreate?: boolean | 'all';
+  readonly renewAnonVolumes?: boolean;
   readonly removeOrphans?: boolean;
+  /** The -v options of `run`. */
+  readonly volume?: readonly string[] | undefined;
   /** Fail if ottla cannot run one of the named services. */
   readonly mustRun?: boolean;
 }
@@ -157,13 +163,10 @@ async function planFor(
   return { file, plan };
 }
 
-/**
- * Warns about unapplied changes: a restarted container would reread its mounted files, but an ottla broker does not.
- */
-export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
-  const { io } = context;
-  if (context.file === undefined) return;
-  const isChanged = await planFor(context, context.file, services, [], () => {}).then(
+/** True when `up` would give a broker other settings. */
+export async function hasChanges(context: ComposeContext, services: readonly string[]): Promise<boolean> {
+  if (context.file === undefined) return false;
+  return planFor(context, context.file, services, [], () => {}).then(
     ({ plan }) =>
       plan.clusters.some(
         ({ existing, spec }) =>
@@ -171,9 +174,15 @@ export async function warnOfChanges(context: ComposeContext, services: readonly 
       ),
     (error: unknown) => error instanceof ClusterError || Promise.reject(error),
   );
+}
+
+/**
+ * Warns about unapplied changes: a restarted container would reread its mounted files, but an ottla broker does not.
+ */
+export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
   const warning =
     'the compose file or a mounted file has changed, and the brokers still have their previous settings and users';
-  if (isChanged) warnAll(io, [`${warning}; up applies the change`]);
+  if (await hasChanges(context, services)) warnAll(context.io, [`${warning}; up applies the change`]);
 }
 
 const configOverridesOf = ({ overrides, nodes }: ClusterSpec): unknown[] => [
@@ -203,7 +212,7 @@ async function startAll(
   isCancelled: () => boolean,
 ): Promise<{ clusters: ProjectCluster[]; results: CommandResult[] }> {
   const { io, project } = context;
-  const fullFile = requireFile(context);
+  const fullFile = withRunVolumes(requireFile(context), services, options.volume ?? [], io);
   const instance = instanceOfProject(context);
   await killNodesWithLostData(instance, context.lifecycle);
   reportFreshStart(instance, context.lifecycle);
@@ -231,14 +240,19 @@ async function startAll(
   const hasWork = early === undefined || checkWork(file, plan, early, options.mustRun ? services : []);
   printNotes(io, ...legacyDataNotes(context, plan.clusters));
   const removal = await removeClusters(orphans, false, context);
+  removeContainers(context, (name) => allNodes(orphans).some(({ service }) => service === name));
   if (removal.hasRetainedData) printNotes(io, hintText`orphans ${removal.message}`);
+  // `run` creates only what its service depends on.
+  const created = file.services.filter(({ name }) => !(options.mustRun && services.includes(name)));
+  const { containers, replaceContainers } = planContainers(context, created, options);
   const started: StartedCluster[] = [];
   const usersOf = (projectCluster: ProjectCluster): UserChanges | undefined =>
     early && existingUserChanges(projectCluster, early, fullFile, project.clusters());
   await keepingUptime(instance ?? { nodes: [] }, io.env, async () => {
     for (const planned of plan.clusters)
-      started.push(await startOne(context, planned, options, isCancelled, { usersOf, runScripts }));
+      started.push(await startOne(context, planned, options, isCancelled, { usersOf, runScripts, containers }));
   });
+  replaceContainers();
   const clusters = started.map(({ projectCluster }) => projectCluster);
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, { newClusters: directories });
@@ -262,10 +276,10 @@ async function startAll(
   }
   printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
   const results = started.map(({ projectCluster, wasRunning }): CommandResult => {
-    const containers = composeContainers(projectCluster, file, init.skippedServices);
-    const json = readyJson(projectCluster.cluster, containers?.addresses);
+    const forDocker = composeContainers(projectCluster, file, init.skippedServices);
+    const json = readyJson(projectCluster.cluster, forDocker?.addresses);
     const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
-    const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, containers?.text ?? '');
+    const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, forDocker?.text ?? '');
     return options.start === false && !wasRunning ? { json, text } : { json, view };
   });
   if (topics.created.length > 0) results.push({ text: `topics created: ${topics.created.join(', ')}` });
@@ -309,7 +323,12 @@ async function startOne(
   {
     usersOf,
     runScripts,
-  }: { usersOf(projectCluster: ProjectCluster): UserChanges | undefined; runScripts(): Promise<unknown> },
+    containers,
+  }: {
+    usersOf(projectCluster: ProjectCluster): UserChanges | undefined;
+    runScripts(): Promise<unknown>;
+    containers: Containers;
+  },
 ): Promise<StartedCluster> {
   const { existing } = planned;
   const spec = { ...planned.spec, nodeFlags: withFlags(existing?.spec.nodeFlags, nodeFlagsOf(options)) };
@@ -360,7 +379,7 @@ async function startOne(
       context.io,
       safeLine(`up reads the shell again, and drops these variables of the last start: ${dropped.join(', ')}`),
     );
-  const projectCluster = context.project.write({ ...planned, spec: { ...spec, variables } });
+  const projectCluster = context.project.write({ ...planned, spec: { ...spec, variables } }, containers);
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { projectCluster, isNew, wasRunning };
   projectCluster.cluster.allowsTestApi = options.allowControl === true;

@@ -35,6 +35,10 @@ function defineStateCommand(
       if (instance?.isMissing && instance.isRunning) return eventResult(pastTense);
       const nodes = startedNodes(context, names);
       await change(nodes, context, names);
+      if (/^(?:stop|kill|restart)$/.test(name))
+        context.project.files.remove(
+          (store) => store.kind === 'tmpfs' && (names.length === 0 || names.includes(store.name)),
+        );
       if (name.endsWith('start')) await printMovedTarget(context.io);
       return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${pastTense}`);
     },

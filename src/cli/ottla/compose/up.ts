@@ -28,11 +28,15 @@ export const up = defineSubcommand<UpOptions, ReadyJson>({
   run: async (context, services, options) => (await import('./start-project.ts')).up(context, services, options),
 });
 
-export const create = defineSubcommand<object, ReadyJson>({
+export const create = defineSubcommand<Pick<UpOptions, 'forceRecreate' | 'recreate'>, ReadyJson>({
   name: 'create',
   summary: 'Create the brokers without starting them',
   arguments: SERVICES_ARGUMENT,
   ignoredOptions: `${IGNORED_OPTIONS} | --force-recreate | --remove-orphans`,
   examples: { 'ottla compose create': 'Prepare the brokers for a later start' },
-  run: async (context, services) => (await import('./start-project.ts')).up(context, services, { start: false }),
+  run: async (context, services, { forceRecreate, recreate }) =>
+    (await import('./start-project.ts')).up(context, services, {
+      start: false,
+      recreate: forceRecreate ? 'all' : recreate !== false,
+    }),
 });

@@ -33,7 +33,7 @@ const NON_DATA_PATH =
   /^\/(?:etc|var\/run|run|docker-entrypoint[^/]*)(?:\/|$)|\/(?:secrets?|certs?|certificates|ssl|tls|keytabs?|config|conf|scripts?|plugins?|libs|jars?)(?:\/|$)/;
 
 /** What releases up to 0.7.0 stored: a guess from the names of the mounts' targets. */
-function legacyKeepsData({ mounts }: ComposeService): KeepsData {
+export function legacyKeepsData({ mounts }: ComposeService): KeepsData {
   const guessed = mounts.filter(
     ({ target, isReadOnly }) =>
       !isReadOnly && !NON_DATA_PATH.test(target) && !/\.\w+$|^\/usr(?:\/|$)|\/logs(?:\/|$)/.test(target),
@@ -91,21 +91,28 @@ export interface StoredCluster extends StoredLocation {
   readonly storedAtMs?: number | undefined;
 }
 
+function filesBeside({ path, directory }: ComposeFile, fileSystem: FileSystem): string[] {
+  return (attempt(() => fileSystem.list(directory)) ?? [])
+    .filter((name) => name === '.env' || /\.ya?ml$/.test(name))
+    .map((name) => join(directory, name))
+    .filter((other) => other !== path);
+}
+
+export function isEditedSince(file: ComposeFile, timeMs: number, fileSystem: FileSystem): boolean {
+  const others = filesBeside(file, fileSystem).filter((other) => /^\.env$|compose/.test(basename(other)));
+  return [file.path, ...others].some((input) => (fileSystem.modifiedMs(input) ?? 0) > timeMs);
+}
+
 /**
  * Earlier releases stored neither the files of `up` nor their content. It may have read something else if a file was edited
  * since, or if another one beside it, which may have been given with -f, mounts log directories.
  */
-function mayDifferFromUp({ path, directory }: ComposeFile, storedAtMs: number, fileSystem: FileSystem): boolean {
-  const others = (attempt(() => fileSystem.list(directory)) ?? [])
-    .filter((name) => name === '.env' || /\.ya?ml$/.test(name))
-    .map((name) => join(directory, name))
-    .filter((other) => other !== path);
+function mayDifferFromUp(file: ComposeFile, storedAtMs: number, fileSystem: FileSystem): boolean {
   const mountsLogDirs = (other: string): boolean => {
     const text = attempt(() => readTextFile(other)) ?? '';
     return /volumes/.test(text) && /LOGS?_DIR|log\.dir|\/logs\b/.test(text);
   };
-  const inputs = [path, ...others.filter((other) => /^\.env$|compose/.test(basename(other)))];
-  return inputs.some((input) => (fileSystem.modifiedMs(input) ?? 0) > storedAtMs) || others.some(mountsLogDirs);
+  return isEditedSince(file, storedAtMs, fileSystem) || filesBeside(file, fileSystem).some(mountsLogDirs);
 }
 
 /** The location of an existing cluster's data. That of an earlier release is read from today's file, if there is one. */

@@ -2,12 +2,14 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { ContainerStore, StoredFiles } from '../../../../src/local/compose/container/stored-files.ts';
 import type { VolumeMount } from '../../../../src/local/compose/document/mounts.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { bindMount, execScript, initScript, serviceWith } from '../../../support/scripts.ts';
 
 let base: string;
 let mounts: VolumeMount[];
+let store: ContainerStore;
 const text = (path: string): string => readFileSync(join(base, path), 'utf8');
 
 beforeEach(() => {
@@ -29,7 +31,9 @@ beforeEach(() => {
     bindMount(join(base, 'data'), join(base, 'data')),
     bindMount(join(base, 'data/file'), '/etc/one'),
   ];
-  return () => removeTempDir(base);
+  const projects = createTempDir();
+  store = new ContainerStore(new StoredFiles(join(projects, 'shop')), { kind: 'container', name: 'kafka' });
+  return () => [base, projects].forEach(removeTempDir);
 });
 
 /** Each tool prints the file in its last argument. */
@@ -37,6 +41,7 @@ const exec = (script: string) =>
   execScript(script, {
     cwd: join(base, 'data'),
     service: serviceWith({ mounts }),
+    store,
     async runTool({ args }, files) {
       try {
         return { code: 0, stdout: readFileSync(resolve(files.cwd, files.translateArgs(args).at(-1) ?? '')) };
@@ -72,6 +77,22 @@ test.each([
   expect([text('beside'), readdirSync(base).sort()]).toEqual(['secret', ['beside', 'data']]);
 });
 
+test('a stored link leads to the files of the container, also in a later script', async () => {
+  await exec(`ln -s '${base}' /tmp/l; ln -s '${base}' /opt/other; rm -r /etc/kafka; ln -s '${base}' /etc/kafka`);
+  for (const link of ['/tmp/l', '/opt/other', '/etc/kafka', '/tmp/../../..'])
+    for (const use of ['cat @/beside', 'echo x > @/beside', 'mkdir -p @/a/b', 'chmod 0 @/beside', 'rm -r @/beside'])
+      expect(JSON.stringify(await exec(use.replace('@', link)))).not.toContain('secret');
+  store.project.remove(() => true);
+  expect([text('beside'), readdirSync(base).sort()]).toEqual(['secret', ['beside', 'data']]);
+});
+
+test('a tool reads the file of an earlier script, unless that has an unknown value', async () => {
+  await exec('mv /data/file /tmp/known; hostname > /tmp/unknown');
+  expect(await exec('kafka-acls --file /tmp/known')).toMatchObject({ code: 0, stdout: 'mounted' });
+  for (const script of ['kafka-acls --file /tmp/unknown', 'kafka-console-producer < /tmp/unknown'])
+    expect(await exec(script)).toMatchObject({ code: 1, error: expect.stringContaining('was not run') });
+});
+
 test('a script and its tools read mounted files and written ones', async () => {
   const script =
     'cat /data/inner; cd /ro; kafka-acls --file file; echo -n " own " > /tmp/a; kafka-acls --file /tmp/a; kafka-acls --file <(cat /etc/one)';
@@ -104,7 +125,6 @@ test.each([
   'rm -rf /data/$UNSET',
   'echo "$UNSET" > /data/file',
   'mv /data/file /ro/other',
-  'mv /data/file /tmp',
   'rm /etc/one',
   'hostname > /data/file',
   'hostname > /tmp/a; kafka-acls --file /tmp/a',
@@ -133,4 +153,9 @@ test('an init script reads a list from Windows, and sees its own chmod', async (
   writeFileSync(join(base, 'data/file'), '\ufeffa\r\n');
   const script = 'chmod +x /data/file; [ -x /data/file ] && kafka-topics --create --topic $(cat /data/file)';
   expect((await initScript({ command: ['sh', '-c', script], mounts })).topics).toMatchObject([{ name: 'a' }]);
+});
+
+test('a tmpfs hides a mounted file from an init script', async () => {
+  const command = ['sh', '-c', 'kafka-topics --create --topic "$(cat /data/file)"'];
+  expect((await initScript({ command, mounts, tmpfsPaths: ['/data'] })).topics).toEqual([]);
 });

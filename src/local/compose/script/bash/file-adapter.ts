@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { type ContainerFiles, type FileEntry, fileError } from '../../container/container-files.ts';
 import { isWithin } from '../../document/mounts.ts';
+import { MAX_BUFFER_BYTES } from '../call.ts';
 import type { InterpreterFiles } from './interpreter.ts';
 
 /** Reads and writes pass the script's run, which has the devices and the placeholders. */
@@ -12,6 +13,7 @@ export interface FileAccess {
   onList(path: string): void;
 }
 
+type ByteString = Awaited<ReturnType<NonNullable<InterpreterFiles['readFileBytes']>>>;
 type Encoding = Parameters<InterpreterFiles['readFile']>[1];
 
 const encodingOf = (options: Encoding): BufferEncoding =>
@@ -45,12 +47,17 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
       for (const name of files.list(path)) remove(posix.join(path, name), true);
     files.remove(path);
   };
+  const copyLargeFile = (from: string, to: string): void => {
+    const write = files.writer(to, false);
+    for (const chunk of files.chunks(from)) write(chunk);
+  };
   const copy = async (from: string, to: string, followsLast: boolean): Promise<void> => {
     const { kind, content, host } = entryOf(from, followsLast);
     if (isWithin(files.resolve(to), files.resolve(from))) throw fileError('EPERM', to);
     if (kind === 'file') {
       const isNew = files.find(to) === undefined;
-      await access.write(to, files.read(from), false);
+      if (host && host.size > MAX_BUFFER_BYTES) copyLargeFile(from, to);
+      else await access.write(to, files.read(from), false);
       return isNew && host ? files.setMode(to, host.mode) : undefined;
     }
     if (kind === 'link') return files.link(String(content), to);
@@ -62,6 +69,8 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
   };
   return {
     readFile: async (path, options) => access.read(path).toString(encodingOf(options)),
+    // Without this, just-bash builds the string byte by byte, in 35 times the memory.
+    readFileBytes: async (path) => access.read(path).toString('latin1') as string & ByteString,
     readFileBuffer: async (path) => access.read(path),
     writeFile: (path, content, options) => access.write(path, bytesOf(content, options), false),
     appendFile: (path, content, options) => access.write(path, bytesOf(content, options), true),
@@ -87,8 +96,6 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
     cp: (from, to) => copy(from, to, true),
     async mv(from, to) {
       if (files.find(to, false)?.kind === 'directory' && files.list(to).length > 0) throw fileError('ENOTEMPTY', to);
-      if (files.isPersistent(from) && !files.isPersistent(to))
-        throw new Error(`${to} is in no bind mount, so the file would be lost when the script ends`);
       await copy(from, to, false);
       remove(from, true);
     },
