@@ -55,5 +55,6 @@ exit "$__ottla_exit"`;
 export function withoutOwnTraces(stderr: string): string {
   return stderr
     .replaceAll(`+ ${HOOK_PATH} run `, '+ ')
+    .replaceAll(/^(\++ )__ottla_stream .*? -- /gm, '$1')
     .replaceAll(/^\++ (?:\S*__ottla|declare -F -- |test \S+ -v ).*\n/gm, '');
 }

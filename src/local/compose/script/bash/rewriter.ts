@@ -8,6 +8,7 @@ import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './pr
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
 import { isProducer, withoutSampleData } from './sample-data.ts';
+import { withStreamedFiles } from './streamed-files.ts';
 import {
   type Command,
   command,
@@ -118,7 +119,8 @@ export class Rewriter {
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const skipsRecords = this.#isInit && nodes.some(isProducer);
-    const script = skipsRecords ? mapTree(tree, withoutSampleData) : tree;
+    const streamed = this.#isInit ? tree : withStreamedFiles(tree, this.#template);
+    const script = skipsRecords ? mapTree(tree, withoutSampleData) : streamed;
     const scope = { isUnknownVariable: this.#isUnknownVariable, unused: unusedValuesIn(script, routes === undefined) };
     const probed = mapChildren(script, (node) => withValueProbes(node, scope));
     const hooked = mapTree(probed, (node) =>

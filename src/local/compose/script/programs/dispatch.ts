@@ -7,6 +7,7 @@ import { PROGRAM_FILE, STARTS_BROKER } from '../image.ts';
 import type { Program, ScriptRun } from '../script-run.ts';
 import { isInDistribution, isShell, toolNameOf } from '../tools.ts';
 import { LAUNCHERS, shell } from './launchers.ts';
+import { STREAMING } from './streaming.ts';
 import { textTool } from './text-tools.ts';
 import { WAITING } from './waiting.ts';
 
@@ -27,7 +28,7 @@ export const PROGRAMS: ReadonlyMap<string, Program> = new Map([
   ...all(['umask', 'ulimit', 'sync', 'disown'], () => SUCCESS),
   // Scripts check that these are installed.
   ...all(['whoami', 'curl', 'wget', 'java'], unknownProgram),
-  ...Object.entries({ ...LAUNCHERS, ...WAITING, hostname, kill }),
+  ...Object.entries({ ...LAUNCHERS, ...WAITING, ...STREAMING, hostname, kill }),
   ['realpath', (call, run) => run.dispatch(withCommand(call, ['readlink', '-f', ...call.args]))],
 ]);
 

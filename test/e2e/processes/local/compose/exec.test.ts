@@ -1,5 +1,5 @@
 /** Goal: the lines that tutorials run in a container work in `ottla compose exec`, and in its shell. */
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { usesZooKeeper } from '../../../../../src/cli/ottla/compose/exec-addresses.ts';
@@ -163,6 +163,36 @@ test('the tools of a script use its pipes, its own files and the mounts', async 
     ${CONSUME} piped --max-messages 2 > /etc/tutorial/dump && echo done`;
   expect(await ottla('ottla', scriptArgs(script), { cwd })).toMatchObject({ code: 0, stdout: 'done\n' });
   expect(readFileSync(join(cwd, 'dump'), 'utf8')).toBe('1\n2\n');
+});
+
+test('a dump fills its file while the consumer runs, and a later tool reads a stored file', async () => {
+  const consumer = startScript(`echo print.offset=true > /tmp/format; ${CONSUME} piped > /etc/tutorial/live`);
+  await until(
+    'the records arrive',
+    () => existsSync(join(cwd, 'live')) && readFileSync(join(cwd, 'live'), 'utf8') === '1\n2\n',
+  );
+  consumer.child.kill('SIGINT');
+  await until('the consumer ends', () => consumer.exit);
+  expect(await compose(`exec registry ${CONSUME} piped --max-messages 1 --formatter-config /tmp/format`)).toMatchObject(
+    {
+      stdout: 'Offset:0\t1\n',
+    },
+  );
+});
+
+test.skipIf(!HAS_PTY)('the shell shares the mounts and the stored files with scripts', async () => {
+  await ottla('ottla', scriptArgs('echo earlier > /tmp/before'), { cwd });
+  const lines = ['cat /tmp/before /etc/tutorial/int.avsc', 'cd /tmp', 'echo later > after'];
+  const { screen, root } = await typeInShell('registry sh', lines);
+  expect([screen, existsSync(root)]).toEqual([expect.stringMatching(/earlier\s+"int"/), false]);
+  expect(await compose('exec registry cat /tmp/after')).toMatchObject({ stdout: 'later\n' });
+});
+
+test('run has the mounts of -v, and not the files of exec', async () => {
+  const script = 'echo new > /etc/tutorial/int.avsc; cat /tmp/format';
+  const args = [...PROJECT, 'run', '--rm', '-v', './out:/etc/tutorial', 'registry', 'sh', '-c', script];
+  expect(await ottla('ottla', args, { cwd })).toMatchObject({ code: 1, stdout: '' });
+  expect(['int.avsc', 'out/int.avsc'].map((name) => readFileSync(join(cwd, name), 'utf8'))).toEqual(['"int"', 'new\n']);
 });
 
 test("tools stream the script's stdin and stdout, and Ctrl-C ends the whole script", async () => {
