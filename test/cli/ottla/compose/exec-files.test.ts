@@ -125,6 +125,7 @@ test.each([
   'rm -rf /data/$UNSET',
   'echo "$UNSET" > /data/file',
   'mv /data/file /ro/other',
+  'mv /data/file /etc/one',
   'rm /etc/one',
   'hostname > /data/file',
   'hostname > /tmp/a; kafka-acls --file /tmp/a',

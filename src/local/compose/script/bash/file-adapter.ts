@@ -54,6 +54,8 @@ export function interpreterFiles(files: ContainerFiles, access: FileAccess): Int
   const copy = async (from: string, to: string, followsLast: boolean): Promise<void> => {
     const { kind, content, host } = entryOf(from, followsLast);
     if (isWithin(files.resolve(to), files.resolve(from))) throw fileError('EPERM', to);
+    // Two mounts may show the same file.
+    if (host && host.path === files.find(to)?.host?.path) throw fileError('EPERM', to);
     if (kind === 'file') {
       const isNew = files.find(to) === undefined;
       if (host && host.size > MAX_BUFFER_BYTES) copyLargeFile(from, to);
