@@ -127,7 +127,7 @@ ottla_read() {
       /tmp/*) [ -f "$ottla_word" -a "$ottla_word" -nt "$ottla_root$ottla_word" ] && set -- "$@" "$ottla_word" && continue ;;
     esac
     case $ottla_word in
-      /?*) [ -e "$ottla_root$ottla_word" ] && ottla_word=$ottla_root$ottla_word ;;
+      /?*) for ottla_path in "$ottla_root$ottla_word" "$ottla_root$ottla_word/"; do [ -e "$ottla_path" ] && ottla_word=$ottla_path; done ;;
     esac
     set -- "$@" "$ottla_word"
   done

@@ -182,9 +182,9 @@ test('a dump fills its file while the consumer runs, and a later tool reads a st
 
 test.skipIf(!HAS_PTY)('the shell shares the mounts and the stored files with scripts', async () => {
   await ottla('ottla', scriptArgs('echo earlier > /tmp/before'), { cwd });
-  const lines = ['cat /tmp/before /etc/tutorial/int.avsc', 'cd /tmp', 'echo later > after'];
+  const lines = ['cat /tmp/before /etc/tutorial/int.avsc', 'ls -l /etc/tutorial', 'cd /tmp', 'echo later > after'];
   const { screen, root } = await typeInShell('registry sh', lines);
-  expect([screen, existsSync(root)]).toEqual([expect.stringMatching(/earlier\s+"int"/), false]);
+  expect([screen, existsSync(root)]).toEqual([expect.stringMatching(/earlier\s+"int".*topics.json/s), false]);
   expect(await compose('exec registry cat /tmp/after')).toMatchObject({ stdout: 'later\n' });
 });
 
