@@ -81,7 +81,10 @@ export class Container {
 
   /** The JAAS file that the options of the JVM name. */
   get jaasPath(): string | undefined {
-    return /.*java\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/s.exec(this.javaOptions)?.[1];
+    const paths = this.javaOptions.matchAll(
+      /java\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/g,
+    );
+    return [...paths].at(-1)?.[1];
   }
 
   #mountedProperties(hasVariables: boolean): Map<string, string> {
