@@ -78,7 +78,8 @@ export async function superviseInForeground(started: Cluster, context: ClusterCo
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);
   await interruptible(io, SHUTDOWN_WAIT_REASON, async ({ isInterrupted, sleep }) => {
-    for (let running = started.runningIds(); !isInterrupted(); await sleep()) {
+    // A node may have ended since the ready line.
+    for (let running = started.nodes.map(({ id }) => id); !isInterrupted(); await sleep()) {
       const [cluster, before] = [current(), running];
       running = cluster.runningIds();
       for (const { id } of hasView ? [] : cluster.nodes)

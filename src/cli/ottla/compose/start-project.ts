@@ -116,7 +116,7 @@ async function superviseInForeground(
   const logs = logsOf(nodes, true);
   for (const log of logs) log.read();
   if (io.terminal.stdout) await printResult(io, { text: 'Ctrl-C stops them; up -d leaves them running' });
-  for (let running = nodes.filter(isRunning); !isInterrupted(); await sleep()) {
+  for (let running = nodes; !isInterrupted(); await sleep()) {
     const before = running;
     running = nodes.filter(isRunning);
     if (io.output === 'text') for (const log of logs) io.stdout.write(log.read());
