@@ -35,7 +35,7 @@ import { selectServices } from '../../../local/compose/project/selection.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { CommandError } from '../../framework/error.ts';
-import { type CommandResult, messageText, printResult } from '../../framework/render.ts';
+import { messageText, printResult } from '../../framework/render.ts';
 import { printMovedTarget } from '../../instances/start-notices.ts';
 import { type Interruption, interruptible } from '../cluster/interruption.ts';
 import { printNotes, readyJson } from '../cluster/print.ts';
@@ -91,7 +91,7 @@ export async function up(context: ComposeContext, services: readonly string[], o
   // Keep Ctrl-C handled between the ready lines and foreground supervision. Otherwise it would leave the brokers
   // running.
   await interruptible(io, SHUTDOWN_WAIT_REASON, async (interruption) => {
-    const { clusters, results } = await cancellable(context.lifecycle, {
+    const { clusters, report } = await cancellable(context.lifecycle, {
       start: (isCancelled) =>
         withLauncherLock(project.directory, io.clock, isCancelled, () =>
           startAll(context, services, options, isCancelled),
@@ -99,7 +99,7 @@ export async function up(context: ComposeContext, services: readonly string[], o
       undo: (started) => Promise.all(started.clusters.map(({ cluster }) => cluster.stop())),
       message: 'interrupted; the brokers are stopped again',
     });
-    for (const result of results) await printResult(io, result);
+    await report?.();
     if (io.output === 'text') await printMovedTarget(io);
     if (!options.detach && !options.wait && options.start !== false && clusters.length > 0)
       await superviseInForeground(context, clusters, interruption);
@@ -210,7 +210,7 @@ async function startAll(
   services: readonly string[],
   options: UpOptions,
   isCancelled: () => boolean,
-): Promise<{ clusters: ProjectCluster[]; results: CommandResult[] }> {
+): Promise<{ clusters: ProjectCluster[]; report?: () => Promise<void> }> {
   const { io, project } = context;
   const fullFile = withRunVolumes(requireFile(context), services, options.volume ?? [], io);
   const instance = instanceOfProject(context);
@@ -257,34 +257,36 @@ async function startAll(
   const directories = clusters.map(({ directory }) => directory);
   syncInstances(io.env, { newClusters: directories });
   const init = await runScripts().catch((error: unknown) => (isCancelled() ? undefined : Promise.reject(error)));
-  if (init === undefined || isCancelled()) return { clusters, results: [] };
+  if (init === undefined || isCancelled()) return { clusters };
   const grants = options.start === false ? [] : await applyGrants(init, fullFile, project.clusters(), isCancelled);
   const topics = await createMissingTopics(init, project.clusters());
   if (init.grants.length + init.configs.length > 0)
     for (const { cluster } of project.clusters()) await waitForMetadata(cluster);
   const registries = options.start === false ? [] : registriesOf(allNodes(clusters));
   const compatibilityProblems = await setCompatibilityLevels(registries, file);
-  if (services.length > 0 || started.some(({ isNew }) => isNew)) {
-    printNotes(
-      io,
-      ...init.notices,
-      allNodes(clusters)
-        .flatMap(warningsOfNode)
-        .find(({ subject }) => subject?.kind === 'missing-native')?.message,
-    );
-    warnAll(io, warningsOf(clusters));
-  }
-  printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
-  const results = started.map(({ projectCluster, wasRunning }): CommandResult => {
-    const forDocker = composeContainers(projectCluster, file, init.skippedServices);
-    const json = readyJson(projectCluster.cluster, forDocker?.addresses);
-    const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
-    const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, forDocker?.text ?? '');
-    return options.start === false && !wasRunning ? { json, text } : { json, view };
-  });
-  if (topics.created.length > 0) results.push({ text: `topics created: ${topics.created.join(', ')}` });
-  if (!hasWork) results.push({ text: 'nothing to start: ZooKeeper needs no process here' });
-  return { clusters, results };
+  const report = async (): Promise<void> => {
+    if (services.length > 0 || started.some(({ isNew }) => isNew)) {
+      printNotes(
+        io,
+        ...init.notices,
+        allNodes(clusters)
+          .flatMap(warningsOfNode)
+          .find(({ subject }) => subject?.kind === 'missing-native')?.message,
+      );
+      warnAll(io, warningsOf(clusters));
+    }
+    printNotes(io, ...grants, ...topics.problems, ...compatibilityProblems);
+    for (const { projectCluster, wasRunning } of started) {
+      const forDocker = composeContainers(projectCluster, file, init.skippedServices);
+      const json = readyJson(projectCluster.cluster, forDocker?.addresses);
+      const text = [...projectCluster.serviceNames.values()].map((name) => `${name} is created, and not started`);
+      const view = (): string => startedLines(projectCluster, wasRunning, io) + messageText(io, forDocker?.text ?? '');
+      await printResult(io, options.start === false && !wasRunning ? { json, text } : { json, view });
+    }
+    if (topics.created.length > 0) await printResult(io, { text: `topics created: ${topics.created.join(', ')}` });
+    if (!hasWork) await printResult(io, { text: 'nothing to start: ZooKeeper needs no process here' });
+  };
+  return { clusters, report };
 }
 
 /** Reports legacy data, stored without its project directory, that `up` either adopts or ignores. */
