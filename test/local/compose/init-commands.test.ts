@@ -1,11 +1,17 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are variables of shell scripts.
 /** Goal: each command of an init service changes only its own topic, in the cluster at its own address. */
-import { describe, expect, test } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { splitWords } from '../../../src/local/compose/document/command-words.ts';
-import { effectsOfCommand, initContextOf } from '../../../src/local/compose/planning/init-script.ts';
-import type { ComposeFile } from '../../../src/local/compose/project/file.ts';
-import type { ComposeService } from '../../../src/local/compose/project/service.ts';
-import { initScript, serviceWith } from '../../support/scripts.ts';
+import { planCompose } from '../../../src/local/compose/planning/plan.ts';
+import { planInit } from '../../../src/local/compose/planning/plan-init.ts';
+import { readComposeFile } from '../../../src/local/compose/project/file.ts';
+import { selectServices } from '../../../src/local/compose/project/selection.ts';
+import { createTempDir, removeTempDir } from '../../support/processes.ts';
+import { initScript } from '../../support/scripts.ts';
 
 const FIRST = 'kafka-topics --create --topic events --config retention.ms=9 --if-not-exists';
 const SECOND = '/usr/bin/kafka-topics.sh --create --topic state --config cleanup.policy=compact';
@@ -21,6 +27,9 @@ describe('the commands of a block', () => {
     ['sh', '-c', FIRST, SECOND],
     ['sh', '-c', `${FIRST} ${SECOND}`],
     splitWords(`${FIRST}\n${SECOND}`),
+    splitWords(`${FIRST} --disable-rack-aware\n${SECOND}`),
+    splitWords(`kafka-topics --describe --under-replicated-partitions\n${FIRST}\n${SECOND}`),
+    ['sh', '-c', ...splitWords(`cub kafka-ready -b kafka:9092 1 20\n${FIRST}\n${SECOND}`)],
   ])('stay apart in %j', async (command) => {
     expect(await topicsOf(command)).toEqual({
       events: { 'retention.ms': '9' },
@@ -62,22 +71,47 @@ test.each(['${OTHER:?}', '${KAFKA_VERSION:?}'])('no topic is named after the mis
 });
 
 describe('the address of a command', () => {
-  const server = (name: string, fields: Partial<ComposeService>) => serviceWith({ name, hostNames: [name], ...fields });
-  const allServices = [
-    server('kafka', {
-      hostNames: ['kafka', 'alias'],
-      ports: [{ host: 19092, container: 9094 }],
-      environment: { KAFKA_ADVERTISED_LISTENERS: 'IN://kafka:29092,OUT://192.168.99.100:19092' },
-    }),
-    server('backup', { ports: [{ host: 9300, container: 9092 }] }),
-    server('zookeeper', { image: 'zookeeper' }),
-    server('proxy', { image: 'nginx' }),
-  ];
-  const run = (line: string, isOnHostNetwork = false, caller = server('init', { isOnHostNetwork })) =>
-    effectsOfCommand(
-      Object.assign(caller, { command: ['sh', '-c', line] }),
-      initContextOf({ allServices } as unknown as ComposeFile, undefined),
-    );
+  const image = 'apache/kafka';
+  const SERVICES = {
+    kafka: {
+      image,
+      networks: { back: { aliases: ['alias'], ipv4_address: '172.28.0.5' } },
+      ports: ['19092:9094'],
+      environment: {
+        KAFKA_LISTENERS: 'IN://:29092,OUT://:9094',
+        KAFKA_ADVERTISED_LISTENERS: 'IN://kafka:29092,OUT://192.168.99.100:19092',
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'IN:PLAINTEXT,OUT:PLAINTEXT',
+        CONFLUENT_METRICS_REPORTER_BOOTSTRAP_SERVERS: 'metrics.invalid:29092',
+      },
+    },
+    backup: { image, ports: ['9300:9092'] },
+    mounted: { image, network_mode: 'host', volumes: ['./server.properties:/mnt/shared/config/server.properties'] },
+    inactive: { image, profiles: ['other'] },
+    zookeeper: { image: 'zookeeper' },
+    proxy: { image: 'nginx' },
+  };
+  const LINKED = { links: ['backup:linked'], extra_hosts: ['machine:host-gateway', 'far=10.0.0.5'] };
+
+  async function run(line: string, isOnHostNetwork = false, caller = 'init') {
+    const directory = createTempDir();
+    onTestFinished(() => removeTempDir(directory));
+    const init = { image, ...(isOnHostNetwork ? { network_mode: 'host' } : LINKED) };
+    const all: Record<string, object> = { ...SERVICES, init };
+    const services = { ...SERVICES, [caller]: { ...all[caller], command: ['sh', '-c', line] } };
+    const path = join(directory, 'compose.yaml');
+    writeFileSync(path, JSON.stringify({ name: 'my-shop', services, networks: { back: {} } }));
+    writeFileSync(join(directory, 'server.properties'), 'listeners=PLAINTEXT://:9600\n');
+    const file = selectServices(readComposeFile([path], nodeFileSystem, {}), []);
+    const plan = await planCompose(file, {
+      random: seededRandom(1),
+      existing: [],
+      heldPorts: new Set(),
+      resolvesToLoopback: async () => false,
+      fileSystem: nodeFileSystem,
+    });
+    const { warnings, ...effects } = await planInit(file, plan);
+    return { ...effects, warnings: warnings.map(String) };
+  }
 
   test.for([
     ['alias:29092', false, 'alias:29092'],
@@ -86,7 +120,16 @@ describe('the address of a command', () => {
     ['PLAINTEXT://localhost:9300', true, 'backup:9092'],
     ['host.docker.internal:19092', false, 'kafka:9094'],
     ['192.168.99.100:19092', false, 'kafka:9094'],
-    ['shop_backup_1:9092', false, 'backup:9092'],
+    ['my-shop-backup-1:9092', false, 'backup:9092'],
+    ['myshop_backup_1:9092', false, 'backup:9092'],
+    ['linked:9092', false, 'backup:9092'],
+    ['machine:9300', false, 'backup:9092'],
+    ['172.28.0.5:29092', false, 'kafka:29092'],
+    ['kafka.back:29092', false, 'kafka:29092'],
+    ['backup.my-shop_default:9092', false, 'backup:9092'],
+    ['Backup:9092', false, 'backup:9092'],
+    ['localhost:9600', true, 'mounted:9600'],
+    ['gone:9092,inactive:9092,backup:9092', false, 'backup:9092'],
   ] as const)('%s leads into the project (host network: %s)', async ([address, isOnHost, bootstrapServer]) => {
     for (const option of [`--bootstrap-server ${address}`, `--bootstrap-server=${address}`])
       expect((await run(`kafka-topics --create --topic a ${option}`, isOnHost)).topics).toMatchObject([
@@ -98,7 +141,7 @@ describe('the address of a command', () => {
     const { topics } = await run(
       'kafka-server-start.sh & kafka-topics --create --topic a --bootstrap-server localhost:9092',
       false,
-      allServices[1],
+      'backup',
     );
     expect(topics).toMatchObject([{ bootstrapServer: 'backup:9092' }]);
   });
@@ -111,6 +154,11 @@ describe('the address of a command', () => {
     ['kafka.staging.invalid:9092', false],
     ['10.0.0.5:19092', false],
     ['other:9092', false],
+    ['staging-backup-1:9092', false],
+    ['metrics.invalid:29092', false],
+    ['192.168.99.100:9092', false],
+    ['far:9300', false],
+    ['inactive:9092', false],
   ] as const)('%s changes nothing in the project (host network: %s)', async ([address, isOnHost]) => {
     const calls = [
       'kafka-topics --create --topic a',
@@ -127,6 +175,8 @@ describe('the address of a command', () => {
   });
 
   test.for([
+    ['--bootstrap other:9092', 0],
+    ['-bootstrap-server other:9092', 0],
     ['--zookeeper zookeeper:2181/chroot', 1],
     ['--zookeeper localhost', 1],
     ['--zookeeper zk.staging.invalid:2181', 0],

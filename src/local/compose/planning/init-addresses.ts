@@ -1,80 +1,115 @@
 /** Tells whether the address in an init script leads to a broker of the project. */
+import { attempt } from '../../../common/base/errors.ts';
 import { isLocalhost, isOwnHost, isWildcard } from '../../../common/base/hosts.ts';
+import { nodeFileSystem } from '../../../common/base/system/files/file-system.ts';
+import { Container } from '../container/container.ts';
 import { serviceKindOf } from '../container/images.ts';
+import { itemsOf, mapOf, namesOf, textOf } from '../document/yaml-values.ts';
+import type { ComposeFile } from '../project/file.ts';
 import type { ComposeService } from '../project/service.ts';
 import { placeholderIn } from '../script/gaps.ts';
 import type { ServiceAddress } from './plan.ts';
 
 /** The names under which a container reaches this machine. */
-const DOCKER_HOST = /^(?:(?:host|gateway)\.(?:docker|containers)\.internal|172\.17\.0\.1)$/;
-/** The default ports of Kafka and ZooKeeper. */
-const DEFAULT_PORTS = [9092, 2181];
+const DOCKER_HOST = /^(?:(?:host|gateway)\.(?:docker|containers)\.internal|172\.17\.0\.1|host-gateway)$/;
+/** The variables and configs with which a server listens, or finds its ZooKeeper. */
+const ADDRESS_SETTING = /listeners|advertised|(?:^|[_.])port|zookeeper.connect$/i;
+const [KAFKA_PORT, ZOOKEEPER_PORT] = [9092, 2181];
 
 /** A broker or ZooKeeper of the project. */
-export type Server = Pick<ComposeService, 'name' | 'hostNames' | 'ports' | 'environment' | 'isOnHostNetwork'>;
+interface Server extends Pick<ComposeService, 'name' | 'hostNames' | 'ports' | 'isOnHostNetwork'> {
+  /** Its other host names, and the ports on which it listens. */
+  readonly words: readonly string[];
+}
 
-/** Those of the file, and the brokers that another file has started in the same project. */
-export function serversOf(
-  services: readonly ComposeService[],
-  stored: Readonly<Record<string, ServiceAddress>>,
-): Server[] {
-  const others = Object.entries(stored).filter(([name]) => services.every((service) => service.name !== name));
-  return [
-    ...services.filter((service) => /^(?:broker|zookeeper)$/.test(serviceKindOf(service))),
-    ...others.map(([name, { hostNames, ports, inFile }]) => ({
-      name,
-      hostNames,
-      ports: Object.entries(ports).map(([container, host]) => ({ host, container: Number(container) })),
-      environment: { KAFKA_ADVERTISED_LISTENERS: inFile.join() },
-      isOnHostNetwork: false,
-    })),
+const definitionOf = ({ document }: ComposeFile, name: string) => mapOf(mapOf(document['services'])[name]);
+
+function serverOf(service: ComposeService, file: ComposeFile): Server {
+  const { name, hostNames, environment } = service;
+  const properties = attempt(() => new Container(service, nodeFileSystem).properties) ?? new Map<string, string>();
+  const settings = [...Object.entries(environment), ...properties].filter(([key]) => ADDRESS_SETTING.test(key));
+  const { networks, domainname } = definitionOf(file, name);
+  const domains = ['default', ...namesOf(networks)].flatMap((key) => [
+    key,
+    `${file.project}_${key}`,
+    textOf(mapOf(mapOf(file.document['networks'])[key])['name'] ?? domainname),
+  ]);
+  const words = [
+    ...settings.flatMap(([, value]) => value.split(/[\s,:/]+/)),
+    ...Object.values(mapOf(networks)).map((network) => textOf(mapOf(network)['ipv4_address'])),
+    ...hostNames.flatMap((host) => [host, ...domains.map((domain) => `${host}.${domain}`)]),
+    ...[ZOOKEEPER_PORT, ...(properties.has('listeners') ? [] : [KAFKA_PORT])].map(String),
   ];
+  return { ...service, words: words.map((word) => word.toLowerCase()) };
 }
 
-/** The host names and ports in the variables with which a server listens, or finds its ZooKeeper. */
-function namesAndPortsOf({ environment }: Server): string[] {
-  return Object.entries(environment).flatMap(([name, value]) =>
-    /LISTENERS|ADVERTISED|PORT|ZOOKEEPER_CONNECT$/.test(name) ? value.split(/[\s,:/]+/) : [],
-  );
-}
-
-function listensOn(server: Server, port: number): boolean {
-  const published = server.ports.map(({ container }) => container);
-  return [...DEFAULT_PORTS, ...published, ...namesAndPortsOf(server).map(Number)].includes(port);
-}
-
-/** Compose also names a container PROJECT-SERVICE-1. */
-function hasHostName(server: Server, host: string): boolean {
+/** Compose also names a container PROJECT-SERVICE-1. Its first version used `_`, and left `-` out of the project's name. */
+function isContainerName(host: string, project: string, service: string): boolean {
   const [, start = ''] = /^(.+)[-_]\d+$/.exec(host) ?? [];
-  return (
-    [...server.hostNames, ...namesAndPortsOf(server)].includes(host) ||
-    ['-', '_'].some((each) => start.endsWith(each + server.name))
-  );
+  return start.replaceAll(/[-_]/g, '') === (project + service).replaceAll(/[-_]/g, '').toLowerCase();
+}
+
+/** What a host name stands for in the `links` and `extra_hosts` of a service. */
+function targetOf(host: string, { links, extra_hosts: extra }: Record<string, unknown>): string {
+  const pairs = [
+    ...itemsOf(links).map((link) => textOf(link).split(':').reverse()),
+    ...itemsOf(extra).map((entry) => textOf(entry).split(/[:=]/)),
+    ...Object.entries(mapOf(extra)),
+  ];
+  return textOf(pairs.find(([alias]) => alias === host)?.[1] ?? host).toLowerCase();
 }
 
 /**
- * The address with the name of the service to which it leads; undefined when it leads out of the project. An unknown
- * address stays as it is, and so does that of any service in the file, which may be a proxy.
- * @param caller the service whose script has the address
+ * Returns a function that gives an address the name of the service to which it leads, or undefined when it leads out of the
+ * project. An unknown address stays as it is, and so does that of another service in the file, which may be a proxy.
+ * @param brokers those that this `up` starts, and those that an earlier one has started, maybe from another file
  */
-export function addressInProject(
-  address: string,
-  caller: ComposeService,
-  services: readonly ComposeService[],
-  servers: readonly Server[],
-): string | undefined {
-  const [, host = '', portText] = /^(?:\w+:\/\/)?\[?([^,/]*?)\]?(?::(\w+))?(?:[,/]|$)/.exec(address.trim()) ?? [];
-  if (placeholderIn(address) || [...services, ...servers].some(({ hostNames }) => hostNames.includes(host)))
-    return address;
-  const port = Number(portText ?? DEFAULT_PORTS[1]);
-  const isLoopback = host === '' || isLocalhost(host) || isWildcard(host);
-  const isThisMachine = isLoopback ? caller.isOnHostNetwork : DOCKER_HOST.test(host) || isOwnHost(host);
-  if (isLoopback && !isThisMachine && servers.some(({ name }) => name === caller.name)) return `${caller.name}:${port}`;
-  const reachable = isLoopback || isThisMachine ? servers : servers.filter((server) => hasHostName(server, host));
-  for (const { name, ports } of reachable) {
-    const published = ports.find((each) => each.host === port);
-    if (published !== undefined) return `${name}:${published.container}`;
-  }
-  const server = reachable.find((each) => (!isThisMachine || each.isOnHostNetwork) && listensOn(each, port));
-  return server && `${server.name}:${port}`;
+export function addressFinder(
+  file: ComposeFile,
+  brokers: Readonly<Record<string, ServiceAddress>>,
+): (addresses: string, caller: ComposeService) => string | undefined {
+  const services = file.allServices.filter((each) => serviceKindOf(each) !== 'broker' || each.name in brokers);
+  const others = Object.entries(brokers).filter(([name]) => services.every((service) => service.name !== name));
+  const servers = (): Server[] => [
+    ...services
+      .filter((each) => /^(?:broker|zookeeper)$/.test(serviceKindOf(each)))
+      .map((each) => serverOf(each, file)),
+    ...others.map(([name, { hostNames, ports }]) => ({
+      name,
+      hostNames,
+      ports: Object.entries(ports).map(([container, host]) => ({ host, container: Number(container) })),
+      isOnHostNetwork: false,
+      words: [...hostNames, String(ZOOKEEPER_PORT)],
+    })),
+  ];
+  let all: Server[] | undefined;
+  const find = (address: string, caller: ComposeService): string | undefined => {
+    const [, written = '', portText] = /^(?:\w+:\/\/)?\[?([^/]*?)\]?(?::(\w+))?(?:\/|$)/.exec(address) ?? [];
+    const hasName = ({ hostNames }: Pick<Server, 'hostNames'>): boolean => hostNames.includes(written);
+    if (placeholderIn(address) || [...services, ...Object.values(brokers)].some(hasName)) return address;
+    all ??= servers();
+    const host = targetOf(written, definitionOf(file, caller.name));
+    const port = Number(portText ?? ZOOKEEPER_PORT);
+    const isLoopback = host === '' || isLocalhost(host) || isWildcard(host);
+    const isThisMachine = isLoopback ? caller.isOnHostNetwork : DOCKER_HOST.test(host) || isOwnHost(host);
+    if (isLoopback && !isThisMachine && caller.name in brokers) return `${caller.name}:${port}`;
+    const reachable = all.filter(
+      ({ name, words }) =>
+        isLoopback || isThisMachine || words.includes(host) || isContainerName(host, file.project, name),
+    );
+    for (const { name, ports } of reachable) {
+      const published = ports.find((each) => each.host === port);
+      if (published !== undefined) return `${name}:${published.container}`;
+    }
+    const listens = ({ ports, words }: Server): boolean =>
+      words.includes(String(port)) || ports.some(({ container }) => container === port);
+    const server = reachable.find((each) => (!isThisMachine || each.isOnHostNetwork) && listens(each));
+    return server && `${server.name}:${port}`;
+  };
+  // A client passes over the addresses that it cannot reach.
+  return (addresses, caller) =>
+    addresses
+      .split(',')
+      .map((address) => address.trim() && find(address.trim(), caller))
+      .find(Boolean);
 }

@@ -17,21 +17,21 @@ import { ScriptError } from '../script/host.ts';
 import { STARTS_BROKER } from '../script/image.ts';
 import { isReadOnly, splitAtTools, toolNameOf, toolOfCommand } from '../script/tools.ts';
 import { ABANDONED_WAIT } from '../script/waits.ts';
-import { addressInProject, serversOf } from './init-addresses.ts';
+import { addressFinder } from './init-addresses.ts';
 import type { ServiceAddress } from './plan.ts';
 import { bootstrapServerOf, type CommandEffects, effectsOfCalls, optionsOf, type RecordedCall } from './topics.ts';
 
 /** How often a script runs again with another guess. */
 const MAX_RERUNS = 8;
 const ADDRESS_ARG =
-  /^--(?:(?:bootstrap-(?:server|controller)|broker-list|zookeeper)[ =]|authorizer-properties[ =]zookeeper\.connect=)(.+)$/s;
+  /^--?(?:(?:bootstrap[\w-]*|broker-list|zookeeper)[ =]|authorizer-properties[ =]zookeeper\.connect=)(.+)$/s;
 const MERGED_WARNING =
   'its command has several tools on one line, which would fail in Docker; quote the script, or end each command with ;';
 
 export interface InitContext {
   /** True for the host name of a service that ottla runs or replaces. */
   readonly isKafkaHost: (host: string) => boolean;
-  /** See {@link addressInProject}. */
+  /** See {@link addressFinder}. */
   readonly addressOf: (address: string, caller: ComposeService) => string | undefined;
   /** The topics of the cluster at an address, before the script. */
   readonly topicsAt: (bootstrapServer: string) => Promise<readonly string[]>;
@@ -50,15 +50,14 @@ export interface InitResult extends CommandEffects {
 
 /** The context before any broker runs. */
 export function initContextOf(
-  { allServices }: ComposeFile,
+  file: ComposeFile,
   checkInterrupt: InitContext['checkInterrupt'],
-  storedAddresses: Readonly<Record<string, ServiceAddress>> = {},
+  brokers: Readonly<Record<string, ServiceAddress>>,
 ): InitContext {
-  const servers = serversOf(allServices, storedAddresses);
-  const hosts = allServices.flatMap((service) => (serviceKindOf(service) === 'other' ? [] : service.hostNames));
+  const hosts = file.allServices.flatMap((service) => (serviceKindOf(service) === 'other' ? [] : service.hostNames));
   return {
     isKafkaHost: (host) => isLocalhost(host) || hosts.includes(host),
-    addressOf: (address, caller) => addressInProject(address, caller, allServices, servers),
+    addressOf: addressFinder(file, brokers),
     topicsAt: async () => [],
     checkInterrupt,
   };
@@ -101,7 +100,7 @@ class ToolRecorder {
     const mapped = [...words];
     for (const [i, word] of words.entries()) {
       const [, address] =
-        ADDRESS_ARG.exec(word.startsWith('--') ? word : `${words[i - 1]?.replace(/=.*/s, '-')} ${word}`) ?? [];
+        ADDRESS_ARG.exec(word.startsWith('-') ? word : `${words[i - 1]?.replace(/=.*/s, '-')} ${word}`) ?? [];
       const own = address && this.#context.addressOf(address, this.#service);
       if (address && own === undefined) return void this.gaps.add(`the cluster at ${address}`, 'missing');
       if (own) mapped[i] = word.slice(0, -(address?.length ?? 0)) + own;

@@ -56,7 +56,8 @@ export async function planInit(
   checkInterrupt?: InitContext['checkInterrupt'],
   storedAddresses?: Readonly<Record<string, ServiceAddress>>,
 ): Promise<InitPlan> {
-  const context = initContextOf(file, checkInterrupt, storedAddresses);
+  const planned = Object.fromEntries(plan.clusters.flatMap(({ addresses }) => Object.entries(addresses)));
+  const context = initContextOf(file, checkInterrupt, { ...storedAddresses, ...planned });
   const brokers = activeServices(file, 'broker');
   const results: InitResult[] = [];
   for (const service of [...brokers, ...activeServices(file, 'command')])

@@ -31,7 +31,7 @@ function withJoinedScript(command: readonly string[], isInit: boolean): readonly
   if (start === 0 || /^-|\$\{?[\d@*]/.test(script) || (!isInit && /\s/.test(script))) return command;
   const words = command.slice(start);
   // The line ends are gone, so `echo` or `sleep` would take the first tool as an argument.
-  const commands = isInit && /^(?:echo|printf|sleep|cd|set)\b/.test(script) ? splitAtTools(words) : [words];
+  const commands = isInit && /^(?:echo|printf|sleep|cub|cd|set)\b/.test(script) ? splitAtTools(words) : [words];
   return [...command.slice(0, start), commands.map((each) => each.join(' ')).join('\n')];
 }
 

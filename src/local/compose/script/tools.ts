@@ -44,19 +44,19 @@ export function toolOfCommand(
 
 /** The options of kafka-topics, kafka-configs and kafka-acls that take no value. */
 const SWITCH =
-  /^--(?:create|alter|delete|list|describe|add|remove|all|force|if-(?:not-)?exists|producer|consumer|cluster|idempotent|exclude-internal|entity-default|\w+-defaults)$/;
+  /^--(?:create|alter|delete|list|describe|add|remove|all|force|if-(?:not-)?exists|producer|consumer|cluster|idempotent|exclude-internal|entity-default|disable-rack-aware|topics-with-overrides|\w+-defaults|[\w-]+-partitions)$/;
 
 /**
  * Separates the commands that YAML or an unquoted `command` has put on one line. One begins at a tool with an option, and
- * at `echo` or `sleep`, unless that word is the value of an option.
+ * at `echo`, `sleep` or `cub`, unless that word is the value of an option or the command of `cub`.
  */
 export function splitAtTools(words: readonly string[]): string[][] {
   const commands: string[][] = [];
   for (const [i, word] of words.entries()) {
     const previous = words[i - 1] ?? '';
-    const isValue = /^--\w[^=]*$/.test(previous) && !SWITCH.test(previous);
+    const isValue = /^(?:--\w[^=]*|cub)$/.test(previous) && !SWITCH.test(previous);
     const isProgram =
-      /^(?:echo|sleep)$/.test(word) || (toolNameOf(word) !== undefined && words[i + 1]?.startsWith('-'));
+      /^(?:echo|sleep|cub)$/.test(word) || (toolNameOf(word) !== undefined && words[i + 1]?.startsWith('-'));
     if (i === 0 || (isProgram && !isValue)) commands.push([]);
     commands.at(-1)?.push(word);
   }
