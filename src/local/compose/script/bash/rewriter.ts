@@ -27,7 +27,7 @@ import {
   textOf,
   type Word,
 } from './tree.ts';
-import { unusedValuesIn } from './unused-values.ts';
+import { isPlainScript, unusedValuesIn } from './unused-values.ts';
 import { withValueProbes } from './value-probes.ts';
 
 /** True for `while true` without a way out. */
@@ -121,7 +121,8 @@ export class Rewriter {
     const skipsRecords = this.#isInit && nodes.some(isProducer);
     const streamed = this.#isInit ? tree : withStreamedFiles(tree, this.#template);
     const script = skipsRecords ? mapTree(tree, withoutSampleData) : streamed;
-    const scope = { isUnknownVariable: this.#isUnknownVariable, unused: unusedValuesIn(script, routes === undefined) };
+    const unused = unusedValuesIn(script, routes === undefined && isPlainScript(tree));
+    const scope = { isUnknownVariable: this.#isUnknownVariable, unused };
     const probed = mapChildren(script, (node) => withValueProbes(node, scope));
     const hooked = mapTree(probed, (node) =>
       this.#hooked(this.#probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),

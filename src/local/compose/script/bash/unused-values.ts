@@ -8,16 +8,11 @@ import { mapChildren, type Node, nameOf, nodesIn, type Script, textOf, type Word
 /** No tool of ottla reads these. Without a directory in PATH, a program is missing, which is a gap of its own. */
 const UNREAD_VARIABLE = /^(?:(?:KAFKA|JAVA)_(?:(?:HEAP|JMX|LOG4J|JVM_PERFORMANCE)_)?OPTS|(?:CLASS)?PATH)$/;
 /** These read no variable unless the script expands it. */
-const PLAIN_COMMAND = /^(?:echo|export|set|cd|sleep|true|:)$/;
+const PLAIN_COMMAND = /^(?:echo|printf|export|set|cd|sleep|true|:)$/;
 
 /** The parts of a word, without their double quotes. */
 const partsOf = ({ parts }: Word): Node[] =>
   parts.flatMap((part): Node[] => (part.type === 'DoubleQuoted' ? part.parts : [part]));
-
-const isToolCall = (node: Node): boolean =>
-  node.type === 'SimpleCommand' &&
-  node.name !== null &&
-  toolNameOf(textOf(partsOf(node.name).at(-1)) ?? '') !== undefined;
 
 /** The variables that stand between spaces in a value, so that each becomes arguments of its own, or none. */
 function wholeWordsIn(parts: readonly Node[]): Node[] {
@@ -44,14 +39,22 @@ function printedIn(node: Node, found: Node[] = []): Node[] {
 
 type Assigned = readonly [name: string, value: Node[]];
 
-/** The name and the parts of the value of each assignment in a node, also in `export`. */
+/** The name and the parts of the value of each assignment in a node, also in `export`. `+=` has no name. */
 function assignmentsOf(node: Node): Assigned[] {
-  if (node.type === 'Assignment') return node.value && !node.append ? [[node.name, partsOf(node.value)]] : [];
+  if (node.type === 'Assignment') return [[node.append ? '' : node.name, node.value ? partsOf(node.value) : []]];
   if (node.type !== 'SimpleCommand' || nameOf(node) !== 'export') return [];
   return node.args.map(partsOf).map(([first, ...rest]) => {
-    const [, name = '', start = ''] = /^(\w+)=(.*)$/s.exec(textOf(first) ?? '') ?? [];
+    const [, name = '', start = ''] = /^(\w+)(?:=|$)(.*)/s.exec(textOf(first) ?? '') ?? [];
     return [name, start === '' ? rest : [{ type: 'Literal', value: start }, ...rest]];
   });
+}
+
+/** Also true for `$TOOL`, if each value that the script gives that variable starts with a tool. */
+function isToolCall(node: Node, assignments: readonly Assigned[]): boolean {
+  const last = node.type === 'SimpleCommand' && node.name ? partsOf(node.name).at(-1) : undefined;
+  const values = assignments.filter(([name]) => last?.type === 'ParameterExpansion' && last.parameter === name);
+  const programs = values.length > 0 ? values.map(([, [first]]) => first) : [last];
+  return programs.every((program) => toolNameOf(textOf(program)?.split(' ')[0] ?? ''));
 }
 
 /**
@@ -61,20 +64,26 @@ function assignmentsOf(node: Node): Assigned[] {
  */
 export type Use = 'ignored' | 'printed' | 'optional';
 
-/** True when only the script's expansions read its variables. */
-function isPlainScript(nodes: readonly Node[]): boolean {
-  return nodes.every((node) => {
-    if (node.type === 'SimpleCommand') return !node.name || isToolCall(node) || PLAIN_COMMAND.test(nameOf(node) ?? '');
-    return node.type === 'ParameterExpansion' ? node.operation === null : !/^(?:Arith|Cond|HereDoc)/.test(node.type);
-  });
+/** True when only the script's expansions read its variables, and a value keeps its words. */
+export function isPlainScript(script: Script): boolean {
+  const nodes = nodesIn(script);
+  const assignments = nodes.flatMap(assignmentsOf);
+  const isPlain = (node: Node): boolean => {
+    if (node.type === 'SimpleCommand')
+      return !node.name || isToolCall(node, assignments) || PLAIN_COMMAND.test(nameOf(node) ?? '');
+    if (node.type !== 'ParameterExpansion') return !/^(?:Arith|Cond|HereDoc)/.test(node.type);
+    return !node.parameter.includes('[') && node.operation?.type !== 'Indirection';
+  };
+  return nodes.every(isPlain) && assignments.every(([name]) => name !== '' && name !== 'IFS');
 }
 
 /**
- * The use of each such expansion. In a plain script, a value that is assigned to a variable has that variable's use.
- * @param isWhole false for the text of `eval` or `source`, whose variables another script may use
+ * The use of each such expansion.
+ * @param isTraced true when no other text uses the variables of a plain script: an assigned value then has its variable's use
  */
-export function unusedValuesIn(script: Script, isWhole: boolean): Map<Node, Use> {
+export function unusedValuesIn(script: Script, isTraced: boolean): Map<Node, Use> {
   const nodes = nodesIn(script);
+  const assignments = nodes.flatMap(assignmentsOf);
   const uses = new Map<Node, Use>();
   const mark = (parts: readonly Node[], use: Use): void => {
     for (const part of parts)
@@ -86,21 +95,18 @@ export function unusedValuesIn(script: Script, isWhole: boolean): Map<Node, Use>
   };
   mark(printedIn(script), 'printed');
   for (const node of nodes) {
-    if (node.type !== 'SimpleCommand' || node.name === null || !isToolCall(node)) continue;
-    mark(partsOf(node.name), 'ignored');
+    if (node.type !== 'SimpleCommand' || node.name === null || !isToolCall(node, assignments)) continue;
+    if (toolNameOf(textOf(partsOf(node.name).at(-1)) ?? '')) mark(partsOf(node.name), 'ignored');
     for (const { parts } of node.args) if (parts.length === 1) mark(parts, 'optional');
   }
-  const isTraced = isWhole && isPlainScript(nodes);
-  for (const [name, value] of nodes.flatMap(assignmentsOf).reverse()) {
+  for (const [name, value] of assignments.reverse()) {
     const later = nodes.flatMap((node) =>
       node.type === 'ParameterExpansion' && node.parameter === name ? [uses.get(node)] : [],
     );
     if (UNREAD_VARIABLE.test(name)) mark(value, 'ignored');
-    else if (isTraced && /^(?!IFS$|KAFKA_|OTTLA_)\w/.test(name) && !later.includes(undefined))
-      mark(
-        later.includes('optional') ? wholeWordsIn(value) : value,
-        later.includes('printed') ? 'printed' : 'optional',
-      );
+    else if (!isTraced || later.includes(undefined)) continue;
+    else if (later.includes('optional')) mark(wholeWordsIn(value), 'optional');
+    else mark(value, later.length > 0 ? 'printed' : 'optional');
   }
   return uses;
 }
