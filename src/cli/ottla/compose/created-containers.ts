@@ -100,7 +100,7 @@ export function removeContainers({ project }: ComposeContext, isRemoved: (servic
   project.files.remove((store) => !isVolume(store) && isRemoved(store.name));
 }
 
-/** Removes the files of the volumes that no other container mounts: those of the removed containers, or all. */
+/** Removes the files of the volumes that no other container mounts: those of the removed containers, or all in the file. */
 export function removeVolumes(
   { project, file }: ComposeContext,
   clusters: readonly ProjectCluster[],
@@ -113,7 +113,8 @@ export function removeVolumes(
     const users = containers.flatMap(([service, { mounts }]) =>
       mounts.some(({ source }) => source === name) ? service : [],
     );
-    return kind === 'volume' && users.every(isRemoved) && (removesAll || users.length > 0);
+    const isDeclared = file === undefined || name in mapOf(file.document['volumes']);
+    return kind === 'volume' && isDeclared && users.every(isRemoved) && (removesAll || users.length > 0);
   });
 }
 

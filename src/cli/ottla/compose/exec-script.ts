@@ -157,7 +157,7 @@ class ExecHost {
       throw this.#stop;
     }
     for (const data of [path, content]) this.#gaps.addFrom(data);
-    // The listing of a volume is a gap, but `rm /backup/*` removes no file that Docker would keep.
+    // After `cd` into a directory of the image, or a test for a missing file, a script may still clean up its volume.
     const needsFacts = isStored ? this.#gaps.names().some((name) => name.startsWith('$')) : isDestructive;
     this.#rejectAfterGaps(consequence, needsFacts ? undefined : 'missing');
   }

@@ -143,7 +143,13 @@ export class ContainerFiles {
 
   /** True for a directory in which the image or a volume may have more files. */
   isPartial(path: string): boolean {
-    return this.isUnknown(path) || this.#provided.has(this.resolve(path));
+    return this.isUnknown(path) || (this.#provided.has(this.resolve(path)) && !this.isInFilledVolume(path));
+  }
+
+  /** True in a tmpfs, and in a volume in which scripts have stored files. The listing of these counts as complete. */
+  isInFilledVolume(path: string): boolean {
+    const { target = '', isTmpfs = false } = innermostMount(this.#mounts, this.resolve(path)) ?? {};
+    return isTmpfs || (target !== '' && this.#storedStats(target) !== undefined && this.list(target).length > 0);
   }
 
   /** True when a change of the path goes to a bind mount. */

@@ -181,6 +181,28 @@ describe('files', () => {
     expect(await remaining()).toBe('shared');
   });
 
+  test('down -v keeps the volumes that its files do not declare', async () => {
+    await sh('run -v backup:/backup kafka', 'echo dump > /backup/a');
+    write({}, { services: { kafka: { image: 'apache/kafka' } }, volumes: {} }, 'other.yaml');
+    await compose('-f other.yaml down -v');
+    expect(await remaining()).toBe('named shared');
+    await compose('down -v');
+    expect((await sh('run -v backup:/backup kafka', 'cat /backup/a')).stdout).toBe('dump\n');
+  });
+
+  test.each([
+    ['ls /tmp /etc/memory /etc/named', 1],
+    ['rm /etc/memory/a; echo /etc/memory/* /etc/named/*', 1],
+    ['rm /etc/named/a; ls /etc/named', 0],
+    ['echo a > /etc/kafka/a; ls /etc/kafka', 0],
+  ])('after %s, %i tools delete', async (script, count) => {
+    expect((await sh('exec kafka', `${script}; kafka-topics --delete`)).calls).toHaveLength(count);
+  });
+
+  test('the files of a volume in which nothing is stored are unknown', async () => {
+    expect((await sh('run -v new:/new kafka', 'ls /new; kafka-topics --delete')).calls).toEqual([]);
+  });
+
   test('purge removes all, but no file of the user', async () => {
     const directory = join(projects, readdirSync(projects).find((name) => name.endsWith('+files')) ?? '');
     writeFileSync(join(directory, 'notes'), '');

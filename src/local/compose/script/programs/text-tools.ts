@@ -85,7 +85,8 @@ function reportImageListing({ name, args }: Call, { host: { files, gaps } }: Scr
   if (name === 'awk' && args.some((arg) => arg.includes('ENVIRON'))) gaps.add(IMAGE_VARIABLES, 'assumed');
   if (name !== 'find' && name !== 'ls') return;
   for (const path of args.filter((arg) => /^\/(?!tmp\b)/.test(arg) && !files.isMounted(arg)))
-    if (files.find(path)?.kind === 'directory') gaps.add(`the files in ${path}`, 'assumed');
+    if (files.find(path)?.kind === 'directory' && !files.isInFilledVolume(path))
+      gaps.add(`the files in ${path}`, 'assumed');
 }
 
 export const textTool: Program = async (call, run) => {
