@@ -1,5 +1,14 @@
 /** Goal: a container keeps the mounts of its `up`, and its files last as long as in Docker. No node needs to run for that. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { COMMAND_LIST } from '../../../../src/cli/commands.ts';
@@ -201,6 +210,27 @@ describe('files', () => {
 
   test('the files of a volume in which nothing is stored are unknown', async () => {
     expect((await sh('run -v new:/new kafka', 'ls /new; kafka-topics --delete')).calls).toEqual([]);
+  });
+
+  test.each([
+    ['compose down -v', ['external.shared']],
+    ['purge shop --yes', []],
+  ])('%s finishes one that was interrupted', async (line, expected) => {
+    const [cluster = '', files = ''] = readdirSync(projects)
+      .sort()
+      .map((name) => join(projects, name));
+    // Each removes these first.
+    rmSync(line.includes('down') ? cluster : join(files, 'container.kafka', 'tmp'), { recursive: true });
+    expect(await call(line.split(' '))).toMatchObject({ code: 0 });
+    expect(existsSync(files) ? readdirSync(files) : []).toEqual(expected);
+  });
+
+  test('down -v and purge of a project with a similar name, or in another --data-dir, keep the files', async () => {
+    for (const options of ['-p shop', '--data-dir shop.data'])
+      for (const line of ['create', 'down -v']) await compose(`${options} ${line}`);
+    await compose('-p sho create');
+    expect(await call(['purge', 'sho', '--yes'])).toMatchObject({ code: 0 });
+    expect(await remaining()).toBe('tmp memory anonymous named shared');
   });
 
   test('purge removes all, but no file of the user', async () => {
