@@ -135,5 +135,6 @@ export function explainNoBroker(name: string, endpoint: Endpoint, env: NodeJS.Pr
     );
   const purpose = node.state === 'starting' ? 'To see its state,' : 'To start it,';
   const hintPrefix = node.addresses === '' ? purpose : `Use ${node.addresses}, or`;
-  return toResult(`${baseMessage}: ${node.text}`, withRunning(hintText`${hintPrefix} run: [[${node.command}]]`));
+  const hint = hintText`${hintPrefix} run: [[${node.command}]]`;
+  return toResult(`${baseMessage}: ${node.text}`, node.state === 'cluster stopped' ? withRunning(hint) : hint);
 }

@@ -48,7 +48,8 @@ test('each kind is listed, and is stopped, read and removed by its name', async 
   const mine = names[1] ?? '';
 
   for (const command of ['stop', 'logs', 'purge']) {
-    expect(await user.run(command)).toMatchObject({ code: 1, stderr: expect.stringContaining(names.join(', ')) });
+    const stderr = expect.stringContaining(command === 'logs' ? 'Using "' : names.join(', '));
+    expect(await user.run(command)).toMatchObject({ code: command === 'logs' ? 0 : 1, stderr });
     expect((await user.run(command, 'shpo')).stderr).toContain('Did you mean shop?');
     expect(await completed(command)).toEqual(names);
   }
