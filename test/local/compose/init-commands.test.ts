@@ -89,6 +89,7 @@ describe('the address of a command', () => {
     inactive: { image, profiles: ['other'] },
     zookeeper: { image: 'zookeeper' },
     proxy: { image: 'nginx' },
+    sidecar: { image, network_mode: 'service:backup', command: 'kafka-topics --list' },
   };
   const LINKED = { links: ['backup:linked'], extra_hosts: ['machine:host-gateway', 'far=10.0.0.5'] };
 
@@ -116,7 +117,7 @@ describe('the address of a command', () => {
   test.for([
     ['alias:29092', false, 'alias:29092'],
     ['proxy:1', false, 'proxy:1'],
-    ['localhost:29092', false, 'kafka:29092'],
+    ['localhost:29092', false, 'localhost:29092'],
     ['PLAINTEXT://localhost:9300', true, 'backup:9092'],
     ['host.docker.internal:19092', false, 'kafka:9094'],
     ['192.168.99.100:19092', false, 'kafka:9094'],
@@ -135,6 +136,11 @@ describe('the address of a command', () => {
       expect((await run(`kafka-topics --create --topic a ${option}`, isOnHost)).topics).toMatchObject([
         { bootstrapServer },
       ]);
+  });
+
+  test('localhost is the broker whose network a service shares', async () => {
+    const { topics } = await run('kafka-topics --create --topic a --bootstrap-server localhost:9092', false, 'sidecar');
+    expect(topics).toMatchObject([{ bootstrapServer: 'backup:9092' }]);
   });
 
   test("localhost in a broker's script is that broker", async () => {

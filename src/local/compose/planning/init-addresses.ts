@@ -88,23 +88,26 @@ export function addressFinder(
     const hasName = ({ hostNames }: Pick<Server, 'hostNames'>): boolean => hostNames.includes(written);
     if (placeholderIn(address) || [...services, ...Object.values(brokers)].some(hasName)) return address;
     all ??= servers();
-    const host = targetOf(written, definitionOf(file, caller.name));
+    const definition = definitionOf(file, caller.name);
+    const host = targetOf(written, definition);
     const port = Number(portText ?? ZOOKEEPER_PORT);
     const isLoopback = host === '' || isLocalhost(host) || isWildcard(host);
     const isThisMachine = isLoopback ? caller.isOnHostNetwork : DOCKER_HOST.test(host) || isOwnHost(host);
-    if (isLoopback && !isThisMachine && caller.name in brokers) return `${caller.name}:${port}`;
+    const networkOwner = /^service:(.*)/.exec(textOf(definition['network_mode']))?.[1] ?? caller.name;
+    if (isLoopback && !isThisMachine && networkOwner in brokers) return `${networkOwner}:${port}`;
     const reachable = all.filter(
       ({ name, words }) =>
         isLoopback || isThisMachine || words.includes(host) || isContainerName(host, file.project, name),
     );
-    for (const { name, ports } of reachable) {
-      const published = ports.find((each) => each.host === port);
-      if (published !== undefined) return `${name}:${published.container}`;
-    }
+    const published = reachable.flatMap(({ name, ports }) =>
+      ports.flatMap((each) => (each.host === port ? `${name}:${each.container}` : [])),
+    );
     const listens = ({ ports, words }: Server): boolean =>
       words.includes(String(port)) || ports.some(({ container }) => container === port);
-    const server = reachable.find((each) => (!isThisMachine || each.isOnHostNetwork) && listens(each));
-    return server && `${server.name}:${port}`;
+    const listening = reachable.filter((each) => (!isThisMachine || each.isOnHostNetwork) && listens(each));
+    const [found] = [...published, ...listening.map(({ name }) => `${name}:${port}`)];
+    // In Docker, this is the script's own container. Which broker it means stays a guess.
+    return found && isLoopback && !isThisMachine ? address : found;
   };
   // A client passes over the addresses that it cannot reach.
   return (addresses, caller) =>
