@@ -26,7 +26,7 @@ const common = {
 };
 
 /** Large packages that few runs need. Each is a file in dist/packages, which is read at its first `import()`. */
-const LATE_PACKAGES = ['inquirer', 'yaml', 'just-bash/browser'];
+const LATE_PACKAGES = ['inquirer', 'yaml', 'just-bash/browser', 'jq-wasm/inline'];
 const lateFile = (/** @type {string} */ name) => `packages/${name.split('/')[0]}`;
 const latePackages = {
   name: 'late-packages',

@@ -26,7 +26,7 @@ export const MODULES: Readonly<Record<string, string>> = {
   doctor: 'inspect http client network protocol records configs type:broker/broker-view.ts type:broker/faults/types.ts',
   'schema-registry': 'client network protocol records npm:re2js',
   cluster: 'operations inspect client network security protocol configs',
-  compose: 'cluster operations inspect client network security protocol configs npm:yaml npm:just-bash',
+  compose: 'cluster operations inspect client network security protocol configs npm:yaml npm:just-bash npm:jq-wasm',
   'test-api': `cluster schema-registry operations inspect http client common type:doctor type:broker/broker-view.ts
     type:broker/faults/types.ts type:broker/operations.ts npm:valibot npm:@valibot/to-json-schema`,
   metrics: 'doctor inspect http client metadata security protocol type:broker/broker-view.ts',

@@ -21,7 +21,7 @@ import {
 } from './installs.ts';
 import { registryOfTest } from './release/registry.ts';
 
-const MAX_PACKAGE_BYTES = 11_500_000;
+const MAX_PACKAGE_BYTES = 13_000_000;
 const SLOWER = /the native package \S+ is not installed or cannot be loaded; everything works, but more slowly/g;
 
 let packed: string;
@@ -41,7 +41,7 @@ function sizeOf(directory: string): number {
 
 const commandIn = (project: string): string[] => [join(project, 'node_modules/.bin/ottla')];
 
-test('npm install --ignore-scripts, by its name; the package has at most 11.5 MB, and does not grow when it runs', async () => {
+test('npm install --ignore-scripts, by its name; the package has at most 13 MB, and does not grow when it runs', async () => {
   const project = projectOfTest();
   const local = await registryOfTest(packed, registry);
   const options = ['--ignore-scripts', '--noproxy=127.0.0.1', `--registry=${local.url}`, ...NPM_OPTIONS];
