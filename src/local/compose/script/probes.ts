@@ -179,7 +179,11 @@ export class Probes {
     if (args.some((arg) => /^-\w*u/.test(arg))) return '';
     const prompt = args.find((_, i) => /^-\w*p$/.test(args[i - 1] ?? ''));
     if (prompt && host.isTerminal) await host.write('stderr', Buffer.from(prompt));
-    const input = await host.read(builtin === 'read' && !args.some((arg) => /^-\w*d/.test(arg)) ? 'line' : 'all');
+    const optionOf = (option: string): string | undefined =>
+      new RegExp(`(?:^|\0)-[rse]*${option}\0?([^\0]*)`).exec(args.join('\0'))?.[1];
+    const input = await (builtin === 'read'
+      ? this.#run.inputUpTo(optionOf('d'), Number(optionOf('n')))
+      : this.#run.restOfInput());
     if (input.length === 0 && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
     this.#hasInput = true;
     return input;

@@ -27,6 +27,8 @@ export class ScriptRun implements FileAccess {
   touched: { hasRead?: boolean; placeholder?: string | undefined; unknownPath?: string } = {};
   startDirectory = '/';
   readonly #ownHost: RegExp;
+  /** What `read` has left of the script's own stdin. */
+  #unread: Buffer = Buffer.alloc(0);
 
   constructor(host: ScriptHost, dispatch: Program) {
     this.host = host;
@@ -88,7 +90,25 @@ export class ScriptRun implements FileAccess {
   }
 
   async input(call: Call): Promise<Buffer> {
-    return call.routes.stdin === 'stdin' ? this.host.read('all') : call.stdin;
+    return call.routes.stdin === 'stdin' ? this.restOfInput() : call.stdin;
+  }
+
+  async restOfInput(): Promise<Buffer> {
+    const unread = this.#unread;
+    this.#unread = Buffer.alloc(0);
+    return Buffer.concat([unread, await this.host.read('all')]);
+  }
+
+  /** Reads the script's own stdin as far as `read -d DELIMITER -n COUNT` does. */
+  async inputUpTo(delimiter = '\n', count = 0): Promise<Buffer> {
+    const end = delimiter.charAt(0) || '\0';
+    const input = this.#unread.includes(end)
+      ? this.#unread
+      : Buffer.concat([this.#unread, await this.host.read(end === '\n' ? 'line' : 'all')]);
+    const maxLength = count ? Buffer.byteLength(String(input).slice(0, count)) : input.length;
+    const length = Math.min(input.indexOf(end) + 1 || input.length, maxLength);
+    this.#unread = input.subarray(length);
+    return input.subarray(0, length);
   }
 
   read(path: string): Buffer {
