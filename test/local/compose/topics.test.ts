@@ -218,7 +218,7 @@ test.each([
   ['x=$(cat /not/mounted)', '/not/mounted'],
   ['x=$(</not/mounted)', '/not/mounted'],
   ['x=$(ls /not/mounted)', '/not/mounted'],
-  ['x=$(echo a | grep --no-such-option a)', 'grep'],
+  ['x=$(echo a | fold --no-such-option)', 'fold'],
   ['x=${HOSTNAME##*-}', '$HOSTNAME'],
   ['x=$KAFKA_VERSION', '$KAFKA_VERSION'],
   ['source /opt/env.sh', '$x'],

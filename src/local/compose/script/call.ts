@@ -38,6 +38,8 @@ export interface Call {
   readonly streams?: FileStreams;
   /** Runs a script in a new shell. `argv` starts with `$0`. */
   shell(call: Call, script: string, argv: readonly string[]): Promise<Result>;
+  /** Also reads the files of `<(command)`, which only the interpreter has. */
+  readFile(path: string): Promise<Buffer>;
   /** Runs the interpreter's own program of this name. */
   readonly original?: ((args: readonly string[]) => Promise<Result>) | undefined;
 }

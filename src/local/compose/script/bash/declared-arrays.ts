@@ -2,7 +2,7 @@
  * In `declare -a NAME=(...)`, the parser of just-bash drops defaults and command substitutions. It keeps them in a plain
  * assignment, so the declaration is disguised as one while the text is parsed.
  */
-import { HOOK_PATH } from './prelude.ts';
+import { rejection } from './rejected-forms.ts';
 import {
   type Assignment,
   assignment,
@@ -55,7 +55,7 @@ export function restoreDeclaration(node: Node): Node {
         nodesIn(arg).some((part) => /Substitution|Expansion/.test(part.type + textOf(part))),
     );
     return isDamaged
-      ? command(HOOK_PATH, 'unsupported', `an array after another variable in one ${nameOf(node)}`)
+      ? rejection('declaration', nameOf(node) ?? '')
       : { ...node, assignments: node.assignments.flatMap(withComputedKeys) };
   }
   const [builtin = '', ...flags] = textOf(first.value)?.split(/,+/) ?? [];

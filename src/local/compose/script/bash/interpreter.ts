@@ -10,13 +10,18 @@ import {
   type ResolvedCommandContext,
 } from 'just-bash/browser';
 import { messageOf } from '../../../../common/base/errors.ts';
-import { type Call, MAX_BUFFER_BYTES, type Result, shellQuote, type Variables } from '../call.ts';
+import { type Call, MAX_BUFFER_BYTES, type Result, shellQuote, type Variables, withCommand } from '../call.ts';
+import { placeholderIn } from '../gaps.ts';
 import { ScriptError } from '../host.ts';
+import { comparison } from './comparisons.ts';
 import { disguiseDeclarations } from './declared-arrays.ts';
+import { disguiseArithmetic, restoreArithmetic } from './double-parentheses.ts';
 import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude.ts';
+import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
 import { routesIn, routeVariables } from './routes.ts';
 import type { Script } from './tree.ts';
+import { checkEdges } from './words.ts';
 
 export type InterpreterFiles = IFileSystem;
 
@@ -25,6 +30,7 @@ export const TEXT_TOOLS = getCommandNames().filter((name) => name !== 'html-to-m
 /** How many lines at the end of a script are searched for the start of a syntax error. */
 const MAX_BROKEN_LINES = 50;
 const MAX_INIT_COMMANDS = 100_000;
+const LIMIT = /^(?:bash: )?(.*(?:limit exceeded|too many|maximum .* exceeded).*)/im;
 
 interface InterpreterOptions {
   readonly files: InterpreterFiles;
@@ -41,11 +47,29 @@ interface InterpreterOptions {
 /** The advice in these texts is for programmers who embed just-bash. */
 const withoutAdvice = (text: string): string => text.replaceAll(/, increase executionLimits\S*/g, '');
 
+/** `read -a` and `mapfile` leave the bytes of each item undecoded. The words are the keys, then the items. */
+async function decodeItems(
+  [code, array = '', ...words]: readonly string[],
+  context: ResolvedCommandContext,
+): Promise<Result> {
+  for (const [i, item] of words.slice(words.length / 2).entries()) {
+    const bytes = Buffer.from(item, 'latin1');
+    if (/[\x80-\xff]/.test(item) && isUtf8(bytes) && bytes.toString('latin1') === item)
+      await context.assignShellVariable?.(array, bytes.toString(), words[i]);
+  }
+  return { code: Number(code) };
+}
+
+const disguised = (script: string): string => disguiseArithmetic(disguiseDeclarations(script));
+
 /** just-bash rejects at some of its limits, and when a redirection cannot write. */
 async function resultOf(running: Promise<ExecResult>): Promise<Result> {
   const { exitCode, stdout, stderr, stdoutKind, stdoutEncoding } = await running.catch((cause: unknown) => {
     throw new ScriptError(withoutAdvice(messageOf(cause)), { cause });
   });
+  // It would only end the innermost shell.
+  const limit = exitCode === 126 ? LIMIT.exec(withoutAdvice(stderr))?.[1] : undefined;
+  if (limit !== undefined) reject('limit', limit);
   const isBytes = stdoutKind === undefined ? stdoutEncoding === 'binary' : stdoutKind === 'bytes';
   return {
     code: exitCode,
@@ -70,13 +94,15 @@ export class Interpreter {
     const parse = (text: string): Script => this.#parser.transform(text).metadata['tree'] as Script;
     this.#parser.registerTransformPlugin({
       name: 'parse',
-      transform: ({ ast }) => ({ ast: { ...ast, statements: [] }, metadata: { tree: ast } }),
+      transform: ({ ast }) => ({ ast: { ...ast, statements: [] }, metadata: { tree: restoreArithmetic(ast) } }),
     });
     this.rewriter = new Rewriter(parse, new Set(TEXT_TOOLS), isUnknownVariable, isInit);
     const execute = async (name: string, args: string[], context: ResolvedCommandContext): Promise<ExecResult> => {
       const isProbe = name === HOOK && args[0] !== 'run';
       const words = name === HOOK ? args.slice(isProbe ? 0 : 1) : [name, ...args];
-      return execResultOf(await (isProbe ? probe : run)(this.#callOf(words, context)));
+      const call = this.#callOf(words, context);
+      if (isProbe && call.name === 'items') return execResultOf(await decodeItems(call.args, context));
+      return execResultOf(await (isProbe ? this.#answer(call, probe) : run(call)));
     };
     this.#bash = new Bash({
       fs: files,
@@ -90,15 +116,12 @@ export class Interpreter {
         maxCommandCount: isInit ? MAX_INIT_COMMANDS : Number.POSITIVE_INFINITY,
         maxExecutionTimeMs: Number.POSITIVE_INFINITY,
         maxStringLength: MAX_BUFFER_BYTES,
-        maxLoopIterations: 1_000_000,
-        maxAwkIterations: 1_000_000,
-        maxSedIterations: 1_000_000,
-        maxBraceExpansionResults: 1_000_000,
+        maxLoopIterations: MAX_ROUNDS,
       },
     });
     this.#bash.registerTransformPlugin({
       name: 'rewrite',
-      transform: ({ ast }) => ({ ast: this.rewriter.shell(ast) }),
+      transform: ({ ast }) => ({ ast: this.rewriter.shell(restoreArithmetic(ast)) }),
     });
   }
 
@@ -109,10 +132,24 @@ export class Interpreter {
 
   /** The tree is undefined after a syntax error. Unlike `transform`, this keeps the indentation of continued lines. */
   async parse(text: string): Promise<{ tree: Script | undefined; stderr: string }> {
-    const { metadata, stderr } = await this.#parser.exec(text.trim() ? disguiseDeclarations(text) : ':', {
+    const { metadata, stderr } = await this.#parser.exec(text.trim() ? disguised(text) : ':', {
       rawScript: true,
     });
     return { tree: metadata?.['tree'] as Script | undefined, stderr };
+  }
+
+  /** Answers the probes that need nothing of the container. */
+  async #answer(call: Call, probe: InterpreterOptions['probe']): Promise<Result> {
+    if (call.name === 'compare')
+      return comparison(call.args) ?? call.shell(call, `builtin ${call.args.map(shellQuote).join(' ')}`, []);
+    if (call.name !== 'calculate' && call.name !== 'edges') return probe(call);
+    const placeholder = call.name === 'calculate' ? placeholderIn(call.args.join()) : undefined;
+    if (placeholder) await probe(withCommand(call, ['placeholder', call.args.join()]));
+    const result =
+      call.name === 'edges'
+        ? checkEdges(call.args, call.variables.get('IFS'))
+        : this.rewriter.calculations.answer(call, placeholder);
+    return typeof result === 'string' ? probe(withCommand(call, ['unsupported', result])) : result;
   }
 
   /** bash runs the lines before a syntax error. */
@@ -139,7 +176,7 @@ export class Interpreter {
       const env = { PATH: '/usr/bin', ...call.env, ...own, ...routeVariables(call.routes) };
       const stdin = call.stdin.toString('latin1');
       const options = { cwd, env, replaceEnv: true, rawScript: true, stdin, stdinKind: 'bytes' } as const;
-      return resultOf(exec(start + disguiseDeclarations(await this.#untilSyntaxError(script)), options));
+      return resultOf(exec(start + disguised(await this.#untilSyntaxError(script)), options));
     };
     return {
       name,
@@ -152,6 +189,7 @@ export class Interpreter {
       get stdin() {
         return Buffer.from(routes.stdin === 'null' ? '' : String(context.stdin), 'latin1');
       },
+      readFile: async (path) => Buffer.from(await context.fs.readFileBuffer(path)),
       original: origCommand && ((given) => resultOf(origCommand([...given]))),
     };
   }

@@ -1,32 +1,40 @@
-/** Spells patterns so that just-bash matches what bash and the GNU tools match. */
+/** Spells patterns so that just-bash matches what bash matches. */
 import { HOOK_PATH } from './prelude.ts';
-import { command, type Node, outputOf, type Word, word } from './tree.ts';
-
-const BRACKETS_OR_ESCAPE = /\[\^?\]?(?:\[:\w+:\]|[^\]])*\]|\\./g;
-const EXTENDED: Readonly<Record<string, string>> = { '\\<': '\\b', '\\>': '\\b', '\\d': 'd' };
-const BASIC: Readonly<Record<string, string>> = { ...EXTENDED, '\\+': '\\{1,\\}', '\\?': '\\{0,1\\}' };
-const SED_PATTERN = /^s?([/|#])(?:\\.|(?!\1).)*/;
-
-/** The arguments of `grep`, `egrep` or `sed`. */
-export function withKnownEscapes(name: string, args: readonly string[]): readonly string[] {
-  if (args.some((arg) => /^-\w*[FP]|^--(?:fixed|perl)/.test(arg))) return args;
-  const escapes = name === 'grep' && !args.some((arg) => /^-\w*E|^--extended/.test(arg)) ? BASIC : EXTENDED;
-  const respell = (pattern: string): string => pattern.replaceAll(BRACKETS_OR_ESCAPE, (each) => escapes[each] ?? each);
-  return args.map((arg) => (name === 'sed' ? arg.replace(SED_PATTERN, respell) : respell(arg)));
-}
+import { command, literal, type Node, outputOf, type Part, textOf, type Word, word } from './tree.ts';
 
 const withCarets = ({ parts }: Word): Word =>
   word(
     ...parts.map((part) => (part.type === 'Glob' ? { ...part, pattern: part.pattern.replaceAll('[!', '[^') } : part)),
   );
 
-/** just-bash takes `[!a]` as "! or a", and ignores the quotes in a partly quoted regular expression. */
+/** In POSIX the longest alternative wins, and in just-bash the first. */
+const longestFirst = (pattern: string): string =>
+  pattern.replaceAll(/(?<=\()[\w-]+(?:\|[\w-]+)+(?=\))/g, (names) =>
+    names
+      .split('|')
+      .sort((one, other) => other.length - one.length)
+      .join('|'),
+  );
+
+const escaped = (part: Part): Part => outputOf(command(HOOK_PATH, 'literal', word(part)));
+const mayHaveWildcard = (part: Part): boolean =>
+  /Quoted|Escaped/.test(part.type) && /[*?[\\]/.test(textOf(part) ?? '*');
+
+const withQuotes = (pattern: Word): Word =>
+  pattern.parts.every((part) => /Quoted|Escaped|Literal/.test(part.type))
+    ? pattern
+    : word(...pattern.parts.map((part) => (mayHaveWildcard(part) ? escaped(part) : part)));
+
+/** just-bash takes `[!a]` as "! or a", and ignores the quotes in a partly quoted pattern or regular expression. */
 export function repairPatterns(node: Extract<Node, { type: 'Case' | 'CondBinary' }>): Node {
   if (node.type === 'Case')
-    return { ...node, items: node.items.map((item) => ({ ...item, patterns: item.patterns.map(withCarets) })) };
+    return {
+      ...node,
+      items: node.items.map((item) => ({ ...item, patterns: item.patterns.map(withCarets).map(withQuotes) })),
+    };
+  if (node.operator === '=~' && node.right.parts.every(({ type }) => type === 'Literal'))
+    return { ...node, right: literal(longestFirst(textOf(node.right) ?? '')) };
   if (node.operator !== '=~' || node.right.parts.length < 2) return { ...node, right: withCarets(node.right) };
-  const parts = node.right.parts.map((part) =>
-    part.type.endsWith('Quoted') ? outputOf(command(HOOK_PATH, 'literal', word(part))) : part,
-  );
+  const parts = node.right.parts.map((part) => (part.type.endsWith('Quoted') ? escaped(part) : part));
   return { ...node, right: word(...parts) };
 }

@@ -1,5 +1,7 @@
 /** Replaces the forms in which just-bash differs from bash by forms in which it agrees. */
 import { shellQuote } from '../call.ts';
+import { withLiteralBraces, withoutBraces } from './braces.ts';
+import { withOwnComparison } from './comparisons.ts';
 import { repairPatterns } from './patterns.ts';
 import { FILE_VARIABLE, HOOK_PATH, PLAIN_BUILTINS } from './prelude.ts';
 import {
@@ -13,6 +15,7 @@ import {
   nameOf,
   nodesIn,
   type Pipeline,
+  quoted,
   type Script,
   type SimpleCommand,
   type Statement,
@@ -21,13 +24,17 @@ import {
   textOf,
   word,
 } from './tree.ts';
+import { repairWords, withJoinedLists, withReplacementCheck } from './words.ts';
 
+const ALL_ARGUMENTS = quoted({ type: 'ParameterExpansion', parameter: '@', operation: null });
+const DECLARES = /^(?:declare|export|local|readonly|typeset)$/;
 const OWN_FILE = /^BASH_SOURCE(?:\[0\])?$/;
 
 export interface RepairContext {
   readonly template: Template;
   /** True when a command substitution inherits `set -e`, as it always does in just-bash. */
   readonly inheritsErrorExit: boolean;
+  readonly source: string;
   readonly isTextTool: (name: string) => boolean;
 }
 
@@ -114,12 +121,30 @@ function repairPipeline(node: Pipeline): Pipeline {
 
 export function repair(node: Node, context: RepairContext): Node | Node[] {
   if ('redirections' in node)
-    node.redirections = node.redirections.filter(
-      ({ fd, operator, target }) => fd || !/^<(?:\/dev\/stdin|&0)$/.test(operator + textOf(target)),
-    );
+    node.redirections = node.redirections
+      .filter(({ fd, operator, target }) => fd || !/^<(?:\/dev\/stdin|&0)$/.test(operator + textOf(target)))
+      .map(withLiteralBraces)
+      .map(({ target, ...rest }) => ({
+        ...rest,
+        target:
+          target.type === 'Word' ? withJoinedLists(target) : { ...target, content: withJoinedLists(target.content) },
+      }));
   switch (node.type) {
     case 'SimpleCommand':
-      return node.assignments.length > 0 ? withOldValues(node) : node;
+      // The arguments of these are assignments, which are not split.
+      if (DECLARES.test(nameOf(node) ?? '')) node.args = withoutBraces(node.args, context.source);
+      // Only the effects of these count, and just-bash may skip an unquoted `${a:=b}`.
+      else if (nameOf(node) === ':') node.args = node.args.map(({ parts }) => quoted(...parts));
+      else node.args = repairWords(node.args, context.source, nameOf(node) === 'echo');
+      return withOwnComparison(node.assignments.length > 0 ? withOldValues(node) : node);
+    case 'For':
+      return { ...node, words: repairWords(node.words ?? [ALL_ARGUMENTS], context.source) };
+    case 'Assignment':
+      return {
+        ...node,
+        value: node.value && withJoinedLists(node.value),
+        array: node.array && repairWords(node.array, context.source),
+      };
     case 'Case':
     case 'CondBinary':
       return repairPatterns(node);
@@ -157,7 +182,7 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
       const isSame =
         only?.type === 'DoubleQuoted' &&
         only.parts.every((part) => 'parameter' in part && part.parameter === node.parameter);
-      return isSame && others.length === 0 && node.parameter.endsWith('[@]') ? only : node;
+      return isSame && others.length === 0 && node.parameter.endsWith('[@]') ? only : withReplacementCheck(node);
     }
     default:
       return node;

@@ -1,7 +1,8 @@
 /** Prepares a syntax tree, so that ottla sees every command that the script runs. */
 
-import { type Routes, shellQuote } from '../call.ts';
+import type { Routes } from '../call.ts';
 import { toolNameOf } from '../tools.ts';
+import { Calculations } from './calculations.ts';
 import { valuesIn, withConditionProbes } from './condition-probes.ts';
 import { restoreDeclaration } from './declared-arrays.ts';
 import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
@@ -43,6 +44,7 @@ function isEndless(loop: Node): boolean {
 export class Rewriter {
   /** True when a script so far expands a variable. */
   usesVariables = false;
+  readonly calculations: Calculations;
   /** In `exec`, only the host name is unknown without being a gap already, so other scripts save these probes. */
   #probesConditions: boolean;
   readonly #isInit: boolean;
@@ -69,6 +71,7 @@ export class Rewriter {
     this.#parse = parse;
     this.#textTools = textTools;
     this.#isUnknownVariable = isUnknownVariable;
+    this.calculations = new Calculations(this.#template);
     this.#prelude = this.#linked(this.#template(PRELUDE));
   }
 
@@ -103,7 +106,8 @@ export class Rewriter {
   }
 
   #linked(statements: Statement[]): Statement[] {
-    return mapTree({ statements }, (node) => (nameOf(node) === LOADED ? this.#loaded : node)).statements;
+    return mapTree({ statements }, (node) => (nameOf(node) === LOADED ? this.#loaded : this.calculations.linked(node)))
+      .statements;
   }
 
   #rewritten(tree: Script, routes?: Routes): Script {
@@ -120,16 +124,17 @@ export class Rewriter {
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const skipsRecords = this.#isInit && nodes.some(isProducer);
     const streamed = this.#isInit ? tree : withStreamedFiles(tree, this.#template);
-    const script = skipsRecords ? mapTree(tree, withoutSampleData) : streamed;
+    const script = this.calculations.rewrite(skipsRecords ? mapTree(tree, withoutSampleData) : streamed);
     const unused = unusedValuesIn(script, routes === undefined && isPlainScript(tree));
     const scope = { isUnknownVariable: this.#isUnknownVariable, unused };
     const probed = mapChildren(script, (node) => withValueProbes(node, scope));
     const hooked = mapTree(probed, (node) =>
       this.#hooked(this.#probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
     );
+    const source = tree.statements.map(({ sourceText }) => sourceText).join('\n');
     return mapChildren(
       mapTree(hooked, (node) =>
-        repair(node, { template: this.#template, isTextTool, inheritsErrorExit: this.#inheritsErrorExit }),
+        repair(node, { template: this.#template, isTextTool, source, inheritsErrorExit: this.#inheritsErrorExit }),
       ),
       (node) => withRoutes(node, routes),
     );
@@ -145,8 +150,6 @@ export class Rewriter {
     switch (node.type) {
       case 'SimpleCommand':
         return ownFunctions.has(nameOf(node) ?? '') ? node : this.#hookedCommand(node);
-      case 'ArithCommandSubst':
-        return { ...node, command: `__ottla_stdout=pipe __ottla_run eval ${shellQuote(node.command)}` };
       case 'While':
       case 'Until':
       case 'CStyleFor':
@@ -216,7 +219,8 @@ export class Rewriter {
       case 'readarray': {
         // A function would not advance the descriptor.
         const { target } = node.redirections.find(({ operator }) => operator === '<&') ?? {};
-        if (target?.type !== 'Word' || textOf(target) === '0') return through('__ottla_read', words);
+        if (target?.type !== 'Word' || textOf(target) === '0')
+          return this.#withDecodedItems(through('__ottla_read', words));
         return { ...through('__ottla_read', [node.name, literal('-u'), target, ...node.args]), redirections: [] };
       }
       case 'exit':
@@ -233,6 +237,15 @@ export class Rewriter {
         return isProgram ? through(HOOK_PATH, [literal('run'), ...words]) : through('__ottla_run', words);
       }
     }
+  }
+
+  #withDecodedItems(node: SimpleCommand): Command {
+    const line = node.args.map((arg) => textOf(arg) ?? '$').join(' ');
+    const array = (/^read(?: \S*)*? -\w*a (\w+)/.exec(line) ??
+      /^(?:mapfile|readarray) (?:.* )?([A-Za-z_]\w*)$/s.exec(line))?.[1];
+    const check = `if READ; then __ottla_code=0; else __ottla_code=$?; fi
+      ${HOOK_PATH} items $__ottla_code ${array} "\${!${array}[@]}" "\${${array}[@]}"`;
+    return array ? group(this.#template(check, { READ: [statement(node)] })) : node;
   }
 
   /** just-bash finds only its own programs. The output passes `printf`, to stay in order with that of programs. */

@@ -12,8 +12,19 @@ export type Assignment = SimpleCommand['assignments'][number];
 export type Word = SimpleCommand['args'][number];
 export type Part = Word['parts'][number];
 type Condition = Extract<Command, { type: 'ConditionalCommand' }>['expression'];
-type Arithmetic = Extract<Part, { type: 'ArithmeticExpansion' }>['expression']['expression'];
-export type Node = Script | Statement | Pipeline | Command | Assignment | Word | Part | Condition | Arithmetic;
+export type ArithmeticExpression = Extract<Part, { type: 'ArithmeticExpansion' }>['expression'];
+export type Arithmetic = ArithmeticExpression['expression'];
+export type Node =
+  | Script
+  | Statement
+  | Pipeline
+  | Command
+  | Assignment
+  | Word
+  | Part
+  | Condition
+  | ArithmeticExpression
+  | Arithmetic;
 
 /** Parses shell code. Each command in capitals is replaced by the statements of that name. */
 export type Template = (text: string, holes?: Readonly<Record<string, Statement[]>>) => Statement[];
@@ -48,7 +59,8 @@ export function nodesIn(root: object, nodes: Node[] = []): Node[] {
 export function textOf(node: Node | Redirection['target'] | null | undefined): string | undefined {
   if (node?.type === 'Literal' || node?.type === 'SingleQuoted' || node?.type === 'Escaped') return node.value;
   if (node?.type === 'Glob' && node.pattern === '[') return '[';
-  if (node?.type !== 'Word' && node?.type !== 'DoubleQuoted') return undefined;
+  // An item of `{a,b}` also has the type `Word`.
+  if (!node || !('parts' in node) || node.type === 'ArithConcat') return undefined;
   const texts = node.parts.map(textOf);
   return texts.includes(undefined) ? undefined : texts.join('');
 }

@@ -1,11 +1,9 @@
 /** The programs that run other commands. Those of just-bash lose the variables and streams, and lack common options. */
 import { posix } from 'node:path';
-import { parseArgs } from 'node:util';
-import { attempt } from '../../../../common/base/errors.ts';
-import { splitFields } from '../../document/command-words.ts';
 import { SUCCESS, withCommand, withInput } from '../call.ts';
 import { IMAGE_VARIABLES } from '../image.ts';
 import type { Program } from '../script-run.ts';
+import { xargs } from './xargs.ts';
 
 /** Splits arguments at the first that is neither an option nor the value of one. */
 export function splitAtCommand(args: readonly string[], takesValue: RegExp): [options: string[], command: string[]] {
@@ -61,52 +59,6 @@ const printenv: Program = (call, run) => {
     code: Math.sign(unset.length),
     stdout: call.args.map((name) => (name in call.env ? `${call.env[name]}\n` : '')).join(''),
   };
-};
-
-const XARGS_OPTIONS = {
-  replace: { type: 'string', short: 'I' },
-  'max-args': { type: 'string', short: 'n' },
-  'max-lines': { type: 'string', short: 'L' },
-  'max-procs': { type: 'string', short: 'P' },
-  delimiter: { type: 'string', short: 'd' },
-  null: { type: 'boolean', short: '0' },
-  'no-run-if-empty': { type: 'boolean', short: 'r' },
-  verbose: { type: 'boolean', short: 't' },
-} as const;
-
-function chunksOf<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
-}
-
-const xargs: Program = async (call, run) => {
-  const [options, given] = splitAtCommand(call.args, /^-[0rt]*[InLPd]$/);
-  const args = options.map((option) => (option === '-i' ? '-I{}' : option));
-  const values = attempt(() => parseArgs({ args, options: XARGS_OPTIONS }).values);
-  if (values === undefined) return run.missing(call, `xargs ${options.join(' ')}`);
-  const { replace, 'max-lines': maxLines } = values;
-  const command = given.length > 0 ? given : ['echo'];
-  const delimiter = values.null ? '\0' : values.delimiter?.replace('\\n', '\n');
-  const lines = String(await run.input(call))
-    .split(delimiter ?? '\n')
-    .filter((line) => line.trim() !== '')
-    .map((line) =>
-      delimiter !== undefined ? [line] : replace && !/["'\\]/.test(line) ? [line.trimStart()] : splitFields(line),
-    );
-  const chunks = maxLines
-    ? chunksOf(lines, Number(maxLines) || 1).map((chunk) => chunk.flat())
-    : chunksOf(lines.flat(), Number(values['max-args']) || Number.MAX_SAFE_INTEGER);
-  if (chunks.length === 0 && !values['no-run-if-empty']) chunks.push([]);
-  const commands = replace
-    ? lines.map((line) => command.map((word) => word.replaceAll(replace, () => line.join(' '))))
-    : chunks.map((chunk) => [...command, ...chunk]);
-  const total = { code: 0, stdout: '', stderr: '' };
-  for (const words of commands) {
-    const { code, stdout = '', stderr = '' } = await run.dispatch(withInput(withCommand(call, words), Buffer.alloc(0)));
-    if (code !== 0) total.code = 123;
-    total.stdout += stdout;
-    total.stderr += stderr;
-  }
-  return total;
 };
 
 /** Changes something about a process that does not exist here. */

@@ -1,26 +1,21 @@
-/** Runs grep, sed and the other programs of just-bash, and keeps an unknown input or option from yielding a wrong value. */
+/** Runs the text tools, ottla's own and those of just-bash, and keeps an unknown input or option from yielding a wrong value. */
 import { posix } from 'node:path';
-import { attempt } from '../../../../common/base/errors.ts';
 import { systemRandom } from '../../../../common/base/random.ts';
-import { withKnownEscapes } from '../bash/patterns.ts';
+import { Rejection } from '../bash/rejected-forms.ts';
 import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
+import { placeholderIn } from '../gaps.ts';
 import { ScriptError } from '../host.ts';
 import { IMAGE_VARIABLES } from '../image.ts';
 import type { Program, ScriptRun } from '../script-run.ts';
+import { runTool } from './text/run-tool.ts';
+import type { Tool } from './text/tool.ts';
+import { OWN_TOOLS } from './text/tools.ts';
 
-/** These read stdin unless they are given a file. */
-const FILTER =
-  /^(?:z?cat|head|tail|wc|[ef]?grep|rg|sed|awk|sort|uniq|cut|paste|tr|tee|rev|nl|fold|(?:un)?expand|strings|column|jq|base64|\w+sum|tac|od|g(?:un)?zip)$/;
+/** These programs of just-bash read stdin unless they are given a file. */
+const FILTER = /^(?:z?cat|rg|tee|rev|nl|fold|(?:un)?expand|strings|column|base64|\w+sum|od|g(?:un)?zip)$/;
 /** Their output is no value, so a failure is just a failure. */
 const FILE_TOOL = /^(?:mkdir|rmdir|touch|rm|cp|mv|ln|chmod)$/;
 const COSMETIC_OPTION = /^--(?:line-buffered|unbuffered|colou?r(?:=\w+)?)$/;
-
-/** just-bash ignores the suffix of `sed -i.bak`. */
-function writeBackups({ args, cwd }: Call, { host: { files } }: ScriptRun): void {
-  const suffix = args.map((arg) => /^(?:-[Enr]*i|--in-place=)(.+)/.exec(arg)?.[1]).find(Boolean);
-  for (const path of suffix ? args.map((arg) => posix.resolve(cwd, arg)) : [])
-    if (attempt(() => files.find(path))?.kind === 'file') files.write(path + suffix, files.read(path));
-}
 
 /** Runs the interpreter's program, which only a call under its plain name can reach. */
 function inShell(call: Call): Promise<Result> {
@@ -28,45 +23,27 @@ function inShell(call: Call): Promise<Result> {
 }
 
 /** Spells options as just-bash knows them. */
-function knownArgs({ name, args }: Call, { host }: ScriptRun): readonly string[] {
-  if (name === 'date') {
-    const nanos = String((Math.floor(host.clock.nowMs()) % 1000) * 1e6).padStart(9, '0');
-    return args.flatMap((arg) =>
-      /^(?:-I|--iso-8601=)s/.test(arg)
-        ? ['-u', '+%FT%T+00:00']
-        : arg.replaceAll(/%(\d?)N/g, (_, digits) => nanos.slice(0, digits || 9)),
-    );
-  }
-  if (name === 'tr')
-    return args.map((arg) =>
-      arg.replaceAll(/\\([0-7]{1,3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8))),
-    );
+function knownArgs({ name, args }: Call): readonly string[] {
   if (!FILTER.test(name)) return args;
-  const known = args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
-  if (/^(?:e?grep|sed)$/.test(name)) return withKnownEscapes(name, known);
-  if (name !== 'paste') return known;
-  return known.some((arg, i) => /^(?:-$|[^-])/.test(arg) && !/^-s?d$/.test(known[i - 1] ?? ''))
-    ? known
-    : [...known, '-'];
+  return args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
 }
 
 function readsStdin({ name, args }: Call, hasReadFile: boolean): boolean {
-  if (name === 'jq' && args.some((arg) => /^(?:-[a-z]*n[a-z]*|--null-input)$/.test(arg))) return false;
-  if (name === 'awk' && args.some((arg) => /^\s*BEGIN\s*\{(?:[^{}]|\{(?:[^{}]|\{[^{}]*\})*\})*\}\s*$/.test(arg)))
-    return false;
   return FILTER.test(name) && (!hasReadFile || name === 'tee' || args.includes('-'));
 }
 
-/** just-bash lacks `seq -f`. */
-async function formattedSeq(call: Call, run: ScriptRun, original: NonNullable<Call['original']>): Promise<Result> {
-  const [, format = '', ...range] = call.args;
-  const [, before, zero, width, after] = /^([^%]*)%(0?)(\d*)(?:g|\.0?f)([^%]*)$/s.exec(format) ?? [];
-  if (before === undefined) return run.missing(call, `seq -f ${format}`);
-  const result = await original(range);
-  return {
-    ...result,
-    stdout: String(result.stdout).replaceAll(/.+/g, (n) => before + n.padStart(Number(width), zero || ' ') + after),
-  };
+async function runOwn(tool: Tool, call: Call, run: ScriptRun): Promise<Result> {
+  const [option, variable = '', ...args] = call.args;
+  if (call.name === 'printf' && option === '-v') {
+    const result = await runOwn(tool, { ...call, args }, run);
+    await call.original?.([option, variable, '%s', String(result.stdout)]);
+    return { ...result, stdout: '' };
+  }
+  return runTool(tool, call, run).catch((error: unknown) => {
+    // An unknown value may be what has made an option invalid.
+    if (error instanceof Rejection && placeholderIn(call.args.join())) return { code: 1 };
+    throw error;
+  });
 }
 
 /** `head -c COUNT /dev/zero`, with which scripts make large records. No other command can read an endless device. */
@@ -92,8 +69,9 @@ function reportImageListing({ name, args }: Call, { host: { files, gaps } }: Scr
 export const textTool: Program = async (call, run) => {
   const { name, original, routes } = call;
   const { gaps, isInit } = run.host;
-  if (original === undefined) return inShell(call);
-  if (name === 'echo') return isInit && !isBuffered(routes.stdout) ? SUCCESS : original(call.args);
+  const tool = await OWN_TOOLS[name]?.();
+  if (tool && name === 'echo') return isInit && !isBuffered(routes.stdout) ? SUCCESS : runTool(tool, call, run);
+  if (!tool && !original) return inShell(call);
   if (name === 'head' && /^\/dev\/(?:zero|u?random)$/.test(call.args.at(-1) ?? '')) return deviceBytes(call, run);
   if (name === 'tail' && call.args.some((arg) => /^(?:-\w*[fF]|--follow)/.test(arg))) {
     if (isInit) return routes.stdout === 'pipe' ? run.missing(call, 'the output of tail -f') : SUCCESS;
@@ -105,12 +83,9 @@ export const textTool: Program = async (call, run) => {
   if (name === 'ln' && run.host.files.isPersistent(posix.resolve(call.cwd, call.args.at(-1) ?? '')))
     return { code: 1, stderr: 'ln: ottla creates no link in a mount\n' };
   reportImageListing(call, run);
-  if (name === 'sed') writeBackups(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;
-  const result = await (name === 'seq' && call.args[0] === '-f'
-    ? formattedSeq(call, run, original)
-    : original(knownArgs(call, run)));
+  const result = await (tool ? runOwn(tool, call, run) : (original?.(knownArgs(call)) ?? SUCCESS));
   const hasInput = readsStdin(call, touched.hasRead === true);
   // The run without input has shown that it needs some.
   if (hasInput && routes.stdin === 'stdin' && !result.stderr) return inShell(withInput(call, await run.input(call)));
@@ -132,7 +107,7 @@ export const textTool: Program = async (call, run) => {
   if (result.code === 0 || !result.stderr) return result;
   if (touched.unknownPath !== undefined && (isInit || !FILE_TOOL.test(name)))
     return run.missing(call, touched.unknownPath, result.code);
-  if (FILE_TOOL.test(name) || /no such file/i.test(result.stderr)) return result;
+  if (tool || FILE_TOOL.test(name) || /no such file/i.test(result.stderr)) return result;
   // The program of the image may well understand these arguments.
   return run.missing(call, `this use of ${name} (${result.stderr.split('\n', 1)[0]})`, result.code);
 };

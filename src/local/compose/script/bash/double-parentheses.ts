@@ -1,0 +1,55 @@
+/**
+ * Inside `((…))`, the parser of just-bash takes `<<` for a here-document, splits `<=`, and pairs parentheses wrongly. So these are
+ * disguised while the text is parsed. They are restored everywhere, because the text may have been in quotes.
+ */
+
+const SIGNS = '()<>&|!$. "';
+/** Unicode reserves the characters from here on for a program's internal use. */
+const FIRST_DISGUISE = 0xfdd0;
+/** After `$`, or where a command begins. */
+const START = /\((?=\()(?<=(?:(?<!\\)\$|(?:^|[;&|({!)]|\b(?:if|then|else|elif|for|while|until|do))[ \t]*)\()/gm;
+const MAX_LENGTH = 1000;
+
+const STEP = /^(?:\w+(?:[<>+-]?=|[<>])\$?\{?#?\w{1,15}(?:\[@\])?\}?|\w+(?:\+\+|--)|)$/;
+
+/** True for the header of a plain `for ((…))`, which just-bash runs correctly, and faster. */
+export function isCounting(header: string): boolean {
+  const parts = header.replaceAll(' ', '').split(';');
+  return parts.length === 3 && parts.every((part) => STEP.test(part)) && !/\b0\d/.test(header);
+}
+
+/** The end of an expression that starts here. Undefined for what is none, such as `((a); b)`. */
+function endOf(script: string, start: number): number | undefined {
+  const tokens = script.slice(start, start + MAX_LENGTH).matchAll(/"\$\{?\w+\}?"|\[[^\]]*\]|[()'"]/g);
+  let depth = 0;
+  for (const { 0: token, index } of tokens) {
+    if (token === '(') depth++;
+    else if (depth > 0) depth -= Number(token === ')');
+    else if (token.length === 1) return script.startsWith('))', start + index) ? start + index : undefined;
+  }
+  return undefined;
+}
+
+export function disguiseArithmetic(script: string): string {
+  let [result, done] = ['', 0];
+  for (const { index } of script.matchAll(START)) {
+    const end = index < done ? undefined : endOf(script, index + 2);
+    if (end === undefined || isCounting(script.slice(index + 2, end))) continue;
+    const inside = script
+      .slice(index + 2, end)
+      .replaceAll(/[()<>&|!. "]|\$(?=[(!. "])/g, (sign) => String.fromCharCode(FIRST_DISGUISE + SIGNS.indexOf(sign)));
+    result += script.slice(done, index + 2) + inside;
+    done = end;
+  }
+  return result + script.slice(done);
+}
+
+export function restoreArithmetic<T extends object>(tree: T): T {
+  const fields = tree as Record<string, unknown>;
+  for (const [key, value] of Object.entries(fields)) {
+    if (typeof value === 'string')
+      fields[key] = value.replaceAll(/[\ufdd0-\ufdda]/g, (sign) => SIGNS.charAt(sign.charCodeAt(0) - FIRST_DISGUISE));
+    else if (typeof value === 'object' && value !== null) restoreArithmetic(value);
+  }
+  return tree;
+}

@@ -1,0 +1,58 @@
+/** Goal: a form that ottla cannot run exactly ends the script before a tool gets its result, wherever it stands. */
+import { expect, test } from 'vitest';
+import { REJECTED_FORMS, type RejectedForm } from '../../../src/local/compose/script/bash/rejected-forms.ts';
+import { execScript, initScript } from '../../support/scripts.ts';
+
+const EXAMPLES: Record<RejectedForm, string> = {
+  option: 'echo a | sort --random-sort',
+  regex: 'echo a | grep "[[=a=]]"',
+  perl: 'echo a | grep -P "a++"',
+  sed: 'echo a | sed "1R /dev/null"',
+  awk: 'awk "BEGIN { print asort(a) }"',
+  jq: 'jq -n input_filename',
+  format: 'printf %a 1',
+  date: 'date -d "last monday"',
+  zone: 'TZ=Europe/Berlin date',
+  arithmetic: 'y=$((1 / 0))',
+  integer: 'declare -i n=2**60',
+  braces: 'a=1; echo $a{b,c}',
+  lists: 'set -- a b; printf %s "$@$@"',
+  replacement: `a=b; echo \${a/b/[&]}`,
+  bytes: 'echo aé | sed "s/x*/-/g"',
+  fields: 'a=; printf %s $a"$a"',
+  declaration: 'declare a=1 b=($(echo c))',
+  limit: 'seq 1000001',
+};
+const DELETE = 'kafka-topics --delete --topic "a$x"';
+const messageOf = (name: string): string => REJECTED_FORMS[name as RejectedForm][0].replaceAll('`', '');
+
+test.each(Object.entries(EXAMPLES))('%s: %s', async (name, script) => {
+  const hidden = `x=$( { ${script}; } 2>/dev/null | cat || true)`;
+  expect(await execScript(`${hidden}; ${DELETE}`)).toMatchObject({
+    calls: [],
+    error: expect.stringContaining(messageOf(name)),
+  });
+  const { topics, warnings } = await initScript({
+    command: ['bash', '-c', `${hidden}; kafka-topics --create --topic "a$x"`],
+  });
+  expect([topics, warnings.join()]).toEqual([[], expect.stringContaining(messageOf(name))]);
+});
+
+test.each([
+  'echo {1..1000001}',
+  'awk "BEGIN { while (1) n++ }"',
+  'awk "function f() { f() } BEGIN { f() }"',
+  'echo a | sed ":a;ba"',
+  'bash -c "f() { f; }; f"',
+  'echo 1000001 | xargs seq',
+])('a limit is an error, never a shorter result: %s', async (script) => {
+  expect(await execScript(`x=$(${script} 2>/dev/null || true); ${DELETE}`)).toMatchObject({
+    calls: [],
+    error: expect.stringContaining(messageOf('limit')),
+  });
+});
+
+test('an init script calculates in 64 bits', async () => {
+  const command = ['bash', '-c', 'kafka-topics --create --topic a --config retention.bytes=$((4<<30))'];
+  expect(JSON.stringify((await initScript({ command })).topics)).toContain('4294967296');
+});
