@@ -10,6 +10,7 @@ import { DOCTOR_REGIONS } from './doctor.ts';
 import { HTTP_REGIONS } from './http.ts';
 import { LIBRARY_REGIONS } from './library.ts';
 import { OLD_SPELLING_REGIONS } from './old-spellings.ts';
+import { SCRIPT_REGIONS } from './scripts.ts';
 import { VARIABLE_REGIONS } from './variables.ts';
 
 /** The Markdown of each region, by its name. */
@@ -19,6 +20,7 @@ const REGIONS: Readonly<Record<string, (root: string) => string>> = {
   ...HTTP_REGIONS,
   ...LIBRARY_REGIONS,
   ...OLD_SPELLING_REGIONS,
+  ...SCRIPT_REGIONS,
   ...VARIABLE_REGIONS,
 };
 
