@@ -43,6 +43,11 @@ describe('the commands of a block', () => {
       expect(await topicsOf(command)).toEqual({ [name]: { a: 'b' } });
   });
 
+  test('an argument that looks like a tool starts no command', async () => {
+    const { skipped } = await initScript({ command: splitWords('kafka-run-class -name kafka-job org.Main') });
+    expect(skipped).toHaveLength(1);
+  });
+
   test('a later one gets a warning, and shortens no retention', async () => {
     const command = splitWords(`sh -c ${FIRST} || kafka-configs --alter --topic events --add-config retention.ms=1`);
     expect(await initScript({ command })).toMatchObject({
@@ -91,6 +96,7 @@ describe('the address of a command', () => {
     proxy: { image: 'nginx' },
     sidecar: { image, network_mode: 'service:backup', command: 'kafka-topics --list' },
   };
+  const earlier = { nodeId: 9, hostNames: ['earlier'], ports: { 0: 9400, 9092: 9400 }, inFile: [] };
   const LINKED = { links: ['backup:linked'], extra_hosts: ['machine:host-gateway', 'far=10.0.0.5'] };
 
   async function run(line: string, isOnHostNetwork = false, caller = 'init') {
@@ -110,7 +116,7 @@ describe('the address of a command', () => {
       resolvesToLoopback: async () => false,
       fileSystem: nodeFileSystem,
     });
-    const { warnings, ...effects } = await planInit(file, plan);
+    const { warnings, ...effects } = await planInit(file, plan, undefined, { earlier });
     return { ...effects, warnings: warnings.map(String) };
   }
 
@@ -128,6 +134,7 @@ describe('the address of a command', () => {
     ['172.28.0.5:29092', false, 'kafka:29092'],
     ['kafka.back:29092', false, 'kafka:29092'],
     ['backup.my-shop_default:9092', false, 'backup:9092'],
+    ['earlier:9092', false, 'earlier:9092'],
     ['Backup:9092', false, 'backup:9092'],
     ['localhost:9600', true, 'mounted:9600'],
     ['gone:9092,inactive:9092,backup:9092', false, 'backup:9092'],
@@ -141,6 +148,12 @@ describe('the address of a command', () => {
   test('localhost is the broker whose network a service shares', async () => {
     const { topics } = await run('kafka-topics --create --topic a --bootstrap-server localhost:9092', false, 'sidecar');
     expect(topics).toMatchObject([{ bootstrapServer: 'backup:9092' }]);
+  });
+
+  test('a warning names the source of an unknown address', async () => {
+    const { warnings } = await run('kafka-topics --create --topic a --bootstrap-server $(curl registry)');
+    expect(warnings.join()).toContain('curl');
+    expect(warnings.join()).not.toContain('ottlaunknown');
   });
 
   test("localhost in a broker's script is that broker", async () => {

@@ -15,6 +15,7 @@ import { COMMAND_LIST } from '../../../../src/cli/commands.ts';
 import { createContext } from '../../../../src/cli/framework/context.ts';
 import { withContainer } from '../../../../src/cli/ottla/compose/exec-container.ts';
 import { openProject } from '../../../../src/cli/ottla/compose/files.ts';
+import { purgeStoredFiles } from '../../../../src/local/compose/container/stored-files.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
 import { execScript, serviceWith } from '../../../support/scripts.ts';
@@ -115,6 +116,15 @@ describe('mounts', () => {
 
   const metadataPath = (): string => join(projects, readdirSync(projects).sort()[0] ?? '', 'compose.json');
 
+  test('of an earlier release are read-only from another directory', async () => {
+    write({ volumes: ['./data:/data'] });
+    await compose('create');
+    const metadata = JSON.parse(readFileSync(metadataPath(), 'utf8'));
+    const inOther = (_key: string, value: unknown): unknown => (value === cwd ? join(cwd, 'other') : value);
+    writeFileSync(metadataPath(), JSON.stringify({ ...metadata, containers: undefined }, inOther));
+    expect((await sh('exec kafka', 'rm /data/file')).error).toContain('earlier release');
+  });
+
   describe.each([
     ['0.8.0', {}],
     [
@@ -177,6 +187,38 @@ describe('files', () => {
     write({ ...KAFKA, labels: ['a=b'] });
     await compose('create');
     expect([await remaining(), await remaining('exec client')]).toEqual(['anonymous named shared', 'client']);
+  });
+
+  test('up recreates no service that it does not name, and none with --no-recreate', async () => {
+    await sh('exec client', 'echo client > /tmp/a');
+    await compose('create --force-recreate kafka');
+    expect(await remaining('exec client')).toBe('client');
+    write({});
+    await compose('create --no-recreate');
+    expect(await remaining()).toBe('anonymous named shared');
+  });
+
+  test('rm removes the files of a service that ottla does not run', async () => {
+    await sh('exec client', 'echo client > /tmp/a');
+    await compose('rm -f client');
+    expect([await remaining('exec client'), await remaining()]).toEqual(['', expect.stringContaining('tmp')]);
+  });
+
+  test('down -v SERVICE keeps a volume that no service mounts', async () => {
+    write(KAFKA, { volumes: { named: {}, shared: { external: true }, spare: {} } });
+    await sh('run -v spare:/spare kafka', 'echo dump > /spare/a');
+    await compose('down -v kafka');
+    expect((await sh('run -v spare:/spare kafka', 'cat /spare/a')).stdout).toBe('dump\n');
+  });
+
+  test('the files stay until the last cluster of the project is purged', () => {
+    const [first = '', files = ''] = readdirSync(projects).sort();
+    const both = [first, `${first}.second`].map((name) => join(projects, name));
+    purgeStoredFiles(both.slice(1));
+    expect(existsSync(join(projects, files))).toBe(true);
+    rmSync(join(projects, first), { recursive: true });
+    purgeStoredFiles(both.slice(1));
+    expect(readdirSync(projects)).toEqual([]);
   });
 
   test('other services and run share only the volumes', async () => {

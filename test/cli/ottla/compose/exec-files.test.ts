@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { ContainerFiles } from '../../../../src/local/compose/container/container-files.ts';
 import { ContainerStore, StoredFiles } from '../../../../src/local/compose/container/stored-files.ts';
 import type { VolumeMount } from '../../../../src/local/compose/document/mounts.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';
@@ -84,6 +85,14 @@ test('a stored link leads to the files of the container, also in a later script'
       expect(JSON.stringify(await exec(use.replace('@', link)))).not.toContain('secret');
   store.project.remove(() => true);
   expect([text('beside'), readdirSync(base).sort()]).toEqual(['secret', ['beside', 'data']]);
+});
+
+test('a link that another script stores meanwhile is not followed on this machine', async () => {
+  const files = new ContainerFiles([], { store, guard: () => {} });
+  files.provide('/shared', { kind: 'directory' });
+  await exec(`ln -s '${base}' /shared`);
+  expect(files.find('/shared/beside')).toBeUndefined();
+  expect(() => files.write('/shared/new', Buffer.from('a'))).toThrow('ENOTDIR');
 });
 
 test('a tool reads the file of an earlier script, unless that has an unknown value', async () => {

@@ -47,6 +47,7 @@ test.each([
   ['P="--topic $OTHER.*"; kafka-topics $P', '$OTHER'],
   ['export P=a$OTHER; kafka-topics $P', '$OTHER'],
   ['P=$OTHER.*; Q=$P; echo $Q; kafka-topics $Q', '$OTHER'],
+  ['P=$OTHER.*; echo $P | kafka-topics', '$OTHER'],
   ['P=$OTHER; P+=".*"; kafka-topics $P', '$OTHER'],
   ['P=$OTHER; export P+=".*"; kafka-topics $P', '$OTHER'],
   ['IFS=,; P="$OTHER .*"; kafka-topics $P', '$OTHER'],

@@ -53,6 +53,8 @@ test.each([
   ['kafka-tool a < in | cat > out', 'ia', 'in'],
   ['kafka-tool a > out <<< h', 'h\na', 'out'],
   ['set -e; kafka-tool fail > out || echo -n $? >> out; ! kafka-tool fail >> out', 'fail3fail', 'out out'],
+  ['kafka-tool a > in > out', 'a', ''],
+  ['echo -n old > out; set -o noclobber; kafka-tool a > out', 'old', ''],
   ['false; kafka-tool $? > out', '1', ''],
   ['kafka-tool() { echo -n f; }; kafka-tool > out', 'f', ''],
   ['echo "echo -n s" > kafka-own.sh; ./kafka-own.sh > out', 's', ''],
@@ -61,6 +63,14 @@ test.each([
 ])('%s writes %j and streams: %s', async (script, expected, streams) => {
   const { error } = await exec(`echo -n i > in; ${script}`);
   expect([error, (await exec('cat out')).stdout, streamed.join(' ')]).toEqual(['', expected, streams]);
+});
+
+test('a replaced file counts only once towards the limit', async () => {
+  expect(await exec('seq 12 > out; seq 12 > out')).toMatchObject({ code: 0, error: '' });
+});
+
+test('a tool does not run with a file that only the image may have', async () => {
+  expect((await exec('kafka-tool < none')).error).toContain('was not run');
 });
 
 test('set -x shows the tool', async () => {
