@@ -89,7 +89,7 @@ describe('the address of a command', () => {
         CONFLUENT_METRICS_REPORTER_BOOTSTRAP_SERVERS: 'metrics.invalid:29092',
       },
     },
-    backup: { image, ports: ['9300:9092'] },
+    backup: { image, ports: ['9300:9092'], environment: { KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' } },
     mounted: { image, network_mode: 'host', volumes: ['./server.properties:/mnt/shared/config/server.properties'] },
     inactive: { image, profiles: ['other'] },
     zookeeper: { image: 'zookeeper' },
@@ -122,7 +122,6 @@ describe('the address of a command', () => {
 
   test.for([
     ['alias:29092', false, 'alias:29092'],
-    ['proxy:1', false, 'proxy:1'],
     ['localhost:29092', false, 'localhost:29092'],
     ['PLAINTEXT://localhost:9300', true, 'backup:9092'],
     ['host.docker.internal:19092', false, 'kafka:9094'],
@@ -156,6 +155,11 @@ describe('the address of a command', () => {
     expect(warnings.join()).not.toContain('ottlaunknown');
   });
 
+  test('a ZooKeeper stands for its own broker, not for the first', async () => {
+    const { topics } = await run('kafka-topics --create --topic a --zookeeper zookeeper:2181');
+    expect(topics).toMatchObject([{ bootstrapServer: 'backup:2181' }]);
+  });
+
   test("localhost in a broker's script is that broker", async () => {
     const { topics } = await run(
       'kafka-server-start.sh & kafka-topics --create --topic a --bootstrap-server localhost:9092',
@@ -173,6 +177,7 @@ describe('the address of a command', () => {
     ['kafka.staging.invalid:9092', false],
     ['10.0.0.5:19092', false],
     ['other:9092', false],
+    ['proxy:9092', false],
     ['staging-backup-1:9092', false],
     ['metrics.invalid:29092', false],
     ['192.168.99.100:9092', false],

@@ -61,7 +61,7 @@ function targetOf(host: string, { links, extra_hosts: extra }: Record<string, un
 
 /**
  * Returns a function that gives an address the name of the service to which it leads, or undefined when it leads out of the
- * project. An unknown address stays as it is, and so does that of another service in the file, which may be a proxy.
+ * project. An unknown address stays as it is.
  * @param brokers those that this `up` starts, and those that an earlier one has started, maybe from another file
  */
 export function addressFinder(
@@ -85,8 +85,8 @@ export function addressFinder(
   let all: Server[] | undefined;
   const find = (address: string, caller: ComposeService): string | undefined => {
     const [, written = '', portText] = /^(?:\w+:\/\/)?\[?([^/]*?)\]?(?::(\w+))?(?:\/|$)/.exec(address) ?? [];
-    const hasName = ({ hostNames }: Pick<Server, 'hostNames'>): boolean => hostNames.includes(written);
-    if (placeholderIn(address) || [...services, ...Object.values(brokers)].some(hasName)) return address;
+    if (placeholderIn(address) || Object.values(brokers).some(({ hostNames }) => hostNames.includes(written)))
+      return address;
     all ??= servers();
     const definition = definitionOf(file, caller.name);
     const host = targetOf(written, definition);
@@ -95,6 +95,10 @@ export function addressFinder(
     const isThisMachine = isLoopback ? caller.isOnHostNetwork : DOCKER_HOST.test(host) || isOwnHost(host);
     const networkOwner = /^service:(.*)/.exec(textOf(definition['network_mode']))?.[1] ?? caller.name;
     if (isLoopback && !isThisMachine && networkOwner in brokers) return `${networkOwner}:${port}`;
+    // The address of a ZooKeeper stands for the brokers that use it.
+    const user = all.find(({ name, words }) => name in brokers && words.includes(host));
+    const isZooKeeper = all.some(({ name, hostNames }) => !(name in brokers) && hostNames.includes(host));
+    if (isZooKeeper) return user ? `${user.name}:${port}` : address;
     const reachable = all.filter(
       ({ name, words }) =>
         isLoopback || isThisMachine || words.includes(host) || isContainerName(host, file.project, name),

@@ -148,7 +148,7 @@ function firstOf(options: ReadonlyMap<string, readonly string[]>, ...names: stri
 }
 
 export function bootstrapServerOf(options: ReadonlyMap<string, readonly string[]>): string {
-  return firstOf(options, 'bootstrap-server', 'broker-list')?.split(',')[0] ?? '';
+  return firstOf(options, 'bootstrap-server', 'broker-list', 'zookeeper')?.split(',')[0] ?? '';
 }
 
 function pairsOf(texts: readonly string[]): Record<string, string> {
