@@ -4,7 +4,7 @@
  */
 
 /** How an instance has port 9092, the strongest claim first. */
-export const PORT_CLAIMS = [
+const PORT_CLAIMS = [
   'listens',
   /** Its broker on that port is down. */
   'keeps',

@@ -1,5 +1,4 @@
 const QUOTED = /\\(.)|'([^']*)'|"((?:\\.|[^"\\])*)"/gs;
-const FIELD = new RegExp(`(?:${QUOTED.source}|\\S)+`, 'gs');
 /** A comment, a redirection or a word. */
 const TOKEN = new RegExp(`#[^\\n]*|\\d*[<>]+&?\\s*\\S*|(?:${QUOTED.source}|[^\\s;&|<>])+`, 'gs');
 
@@ -9,11 +8,6 @@ function withoutQuotes(word: string): string {
     (_, escaped?: string, single?: string, double = '') =>
       escaped?.replace('\n', '') ?? single ?? double.replaceAll(/\\(?:([$`"\\])|\n)/g, '$1'),
   );
-}
-
-/** Splits at white space outside quotes, and removes these. An unterminated quote is a character. */
-export function splitFields(text: string): string[] {
-  return (text.match(FIELD) ?? []).map(withoutQuotes);
 }
 
 /** The words of a `command` string. No shell reads it, so operators, redirections and comments have no effect. */

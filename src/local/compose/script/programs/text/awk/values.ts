@@ -4,7 +4,7 @@ import { CONVERSION, conversionOf, formatFloat, formatInteger, fractionOf, padde
 import { byteCharacter, CONTROL_ESCAPES, fail } from '../tool.ts';
 
 /** Text from outside the program, which compares as a number if it looks like one. */
-export interface Input {
+interface Input {
   readonly text: string;
 }
 
