@@ -90,7 +90,10 @@ async function takeDown(
   removeContainers(context, isRemoved);
   if (volumes) removeVolumes(context, all, isRemoved, services.length === 0);
   if (fullClusters.length > 0 && services.length === 0 && project.files.list().some(isVolume))
-    printNotes(io, safeLine(`the files of volumes stay in ${project.files.directory}`));
+    printNotes(
+      io,
+      safeLine(`the files of ${volumes ? 'external and undeclared ' : ''}volumes stay in ${project.files.directory}`),
+    );
   const running = allNodes(all).flatMap((node) => (isRunning(node) ? node.service : []));
   if (running.length > 0 && services.length === 0)
     printNotes(io, `left running, not in these files: ${running.join(', ')} (--remove-orphans)`);

@@ -115,10 +115,12 @@ export KAFKA_HOME="$ottla_root/opt/kafka" PATH="$ottla_root/opt/kafka/bin:$PATH"
 unset ENV HISTFILE PROMPT_COMMAND
 PS1='[your machine, as ${service.replaceAll(/[^\w.-]/g, '?')}] \${PWD##*/} $ '
 cd() {
-  case \${1-} in
-    /?*) [ -d "$ottla_root$1" ] && set -- "$ottla_root$1" ;;
+  case \${1-/} in
+    /*) if [ -d "$ottla_root\${1-}" ]; then set -- "$ottla_root\${1-}"; else ottla_outside=$1; fi ;;
   esac
-  command cd "$@"
+  command cd "$@" || { ottla_outside=; return 1; }
+  case \${ottla_outside-} in '' | "$ottla_root"*) ;; *) echo "$PWD is a directory of your machine, not of the container" >&2 ;; esac
+  ottla_outside=
 }
 ottla_read() {
   for ottla_word; do

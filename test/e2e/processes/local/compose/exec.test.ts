@@ -188,6 +188,13 @@ test.skipIf(!HAS_PTY)('the shell shares the mounts and the stored files with scr
   expect(await compose('exec registry cat /tmp/after')).toMatchObject({ stdout: 'later\n' });
 });
 
+test.skipIf(!HAS_PTY)("in the shell, / is the container's root, and cd says when it leaves that", async () => {
+  const lines = ['cd /tmp', 'cd /', 'echo "<$(ls -d opt/kafka)>"', `cd "${cwd}"`];
+  const { screen } = await typeInShell('registry sh', lines);
+  expect(screen).toContain('<opt/kafka>');
+  expect(screen.match(/is a directory of your machine/g)).toHaveLength(1);
+});
+
 test('run has the mounts of -v, and not the files of exec', async () => {
   const script = 'echo new > /etc/tutorial/int.avsc; cat /tmp/format';
   const args = [...PROJECT, 'run', '--rm', '-v', './out:/etc/tutorial', 'registry', 'sh', '-c', script];
