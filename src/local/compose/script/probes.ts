@@ -133,7 +133,12 @@ export class Probes {
         return found === undefined ? run.guess(`which ${last}`, answer(false), true) : print(found);
       }
       case 'path':
-        if (files.isUnknown(path) && (isInit || toolNameOf(path) === undefined)) gaps.add(path, 'assumed');
+        // The listings of /tmp and of a filled volume count as complete.
+        if (
+          files.isUnknown(path) &&
+          (isInit || !(toolNameOf(path) || posix.dirname(path) === '/tmp' || files.isInFilledVolume(path)))
+        )
+          gaps.add(path, 'assumed');
         return print(last);
       case 'directory':
         if (/^(?:[-+]|pushd$)/.test(last) || !files.isUnknown(path)) return SUCCESS;

@@ -190,6 +190,7 @@ test.each([
   'cd /opt/kafka/bin',
   'echo $HOSTNAME',
   '[ -z "$P" ] && P=a',
+  '[ -f /tmp/marker ] || touch /tmp/marker',
   'cub kafka-ready -b kafka:9092 1 1',
 ])('%s does not prevent a deletion', async (start) => {
   expect(await argsOf(`${start}; kafka-topics --delete`)).toEqual(['--delete']);

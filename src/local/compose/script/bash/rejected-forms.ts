@@ -31,7 +31,10 @@ export const REJECTED_FORMS = {
     `two lists in one quoted word, a changed list beside other text, or \`"\${list[@]^^}"\``,
     'use a `for` loop, or join the list with `[*]`',
   ],
-  fields: ['a partly unquoted word that is empty, or has blanks where its parts meet', 'quote the whole word'],
+  fields: [
+    'a partly unquoted word that is empty, or has blanks where its parts meet',
+    'quote the whole word, or put a space between its parts',
+  ],
   replacement: [
     `\`&\` or the pattern \`*\` on an empty value in \`\${NAME/pattern/text}\``,
     'quote the `&`, or use `sed`',

@@ -123,8 +123,9 @@ export class Rewriter {
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const skipsRecords = this.#isInit && nodes.some(isProducer);
-    const streamed = this.#isInit ? tree : withStreamedFiles(tree, this.#template);
-    const script = this.calculations.rewrite(skipsRecords ? mapTree(tree, withoutSampleData) : streamed);
+    const calculated = this.calculations.rewrite(skipsRecords ? mapTree(tree, withoutSampleData) : tree);
+    // Both branches of a streamed call share their words, so that an optional variable is optional in each.
+    const script = this.#isInit ? calculated : withStreamedFiles(calculated, this.#template);
     const unused = unusedValuesIn(script, routes === undefined && isPlainScript(tree));
     const scope = { isUnknownVariable: this.#isUnknownVariable, unused };
     const probed = mapChildren(script, (node) => withValueProbes(node, scope));

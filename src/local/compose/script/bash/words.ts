@@ -124,11 +124,15 @@ function withEdgeChecks(node: Word): Word {
 /** Answers the probe `edges`. A text describes a rejected form. */
 export function checkEdges([edges = '', value = '']: readonly string[], separators = ' \t\n'): Result | string {
   const ends = [
-    edges.includes('start') && value.at(0),
+    /start|blank/.test(edges) && value.at(0),
     (edges.includes('end') || value.endsWith('\n')) && value.at(-1),
   ];
+  if (edges === 'blank' && separators === ' \t\n')
+    return { code: 0, stdout: /^[ \t\n]+[^ \t\n]/.test(value) ? ' ' : '' };
   const isBlank = ends.some((end) => end && /\s/.test(end) && separators.includes(end));
-  return isBlank ? describeForm('fields', 'a$b') : { code: 0, stdout: value };
+  return isBlank
+    ? describeForm('fields', 'as in a$b, where $b begins with a blank')
+    : { code: 0, stdout: edges === 'blank' ? '' : value };
 }
 
 /** Since bash 5.2, `&` stands for the match. just-bash also finds no `*` in an empty value. */
@@ -150,6 +154,18 @@ export function withReplacementCheck(node: Extract<Node, { type: 'ParameterExpan
     : [node];
 }
 
+/** `echo a$b` prints a blank where one begins `$b`, and joins the other fields anyway. */
+function withLeadingBlank(node: Word): Word | undefined {
+  const own = node.parts.filter((part) => !isProbe(part));
+  const last = node.parts.at(-1);
+  if (last?.type !== 'ParameterExpansion' || !/^\w+$/.test(last.parameter) || own.length !== 2 || !textOf(own[0]))
+    return undefined;
+  if (last.operation !== null && !(last.operation.type === 'DefaultValue' && last.operation.word.parts.every(isProbe)))
+    return undefined;
+  const blank = outputOf(command(HOOK_PATH, 'edges', 'blank', quoted(variable(last.parameter))));
+  return word(...node.parts.slice(0, -1), ...quoted(blank).parts, last);
+}
+
 /** @param isJoined true when the command joins its words anyway */
 export function repairWords(words: readonly Word[], source: string, isJoined = false): Word[] {
   // A probe would change it.
@@ -159,6 +175,7 @@ export function repairWords(words: readonly Word[], source: string, isJoined = f
   return withoutBraces(words, source).map((each) => {
     if (!isJoined && joinsList(each)) return word(outputOf(rejection('lists', '[@]')));
     if (each.parts.some(assignsMixedValue)) return word(outputOf(rejection('fields', ':=')));
-    return usesStatus || each.parts.length < 2 ? each : withEdgeChecks(withEmptyCheck(each));
+    if (usesStatus || each.parts.length < 2) return each;
+    return (isJoined ? withLeadingBlank(each) : undefined) ?? withEdgeChecks(withEmptyCheck(each));
   });
 }
