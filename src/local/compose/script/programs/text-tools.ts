@@ -36,7 +36,8 @@ async function runOwn(tool: Tool, call: Call, run: ScriptRun): Promise<Result> {
   const [option, variable = '', ...args] = call.args;
   if (call.name === 'printf' && option === '-v') {
     const result = await runOwn(tool, { ...call, args }, run);
-    await call.original?.([option, variable, '%s', String(result.stdout)]);
+    const text = String(result.stdout);
+    await call.original?.([option, variable, '%s', placeholderIn(text) ? text : (placeholderIn(args.join()) ?? text)]);
     return { ...result, stdout: '' };
   }
   return runTool(tool, call, run).catch((error: unknown) => {

@@ -1,5 +1,6 @@
 /** GNU's xargs. That of just-bash loses the variables and streams of its commands. */
 import { type Result, withCommand, withInput } from '../call.ts';
+import { placeholderIn } from '../gaps.ts';
 import type { Program } from '../script-run.ts';
 import { Options } from './text/options.ts';
 import { CONTROL_ESCAPES, linesOf } from './text/tool.ts';
@@ -19,7 +20,7 @@ function wordsIn(
   let isBroken = false;
   for (const { 0: token, index } of text.matchAll(pattern)) {
     const word = token.replaceAll(/\\([\s\S])|'([^']*)'|"([^"]*)"/g, '$1$2$3');
-    isBroken = token === "'" || token === '"';
+    isBroken = token === "'" || token === '"' || (token !== '\n' && /['"]/.test(text.charAt(index + token.length)));
     if (isBroken || word === lastWord) break;
     if (token !== '\n') lines.at(-1)?.push(word);
     else if (pattern === WHOLE_LINE || !/[ \t]/.test(text.charAt(index - 1))) lines.push([]);
@@ -53,8 +54,10 @@ export const xargs: Program = async (call, run) => {
     : { code: 0, stdout: await run.input(call) };
   if (source.code !== 0) return { code: 1, stderr: source.stderr ?? '' };
   const text = String(source.stdout);
+  // A letter or digit would cut an unknown value into known ones.
+  const unknown = /\w/.test(delimiter ?? '') ? placeholderIn(text) : undefined;
   const { lines, isBroken } = delimiter
-    ? { lines: linesOf(text, delimiter).map((item) => [item]), isBroken: false }
+    ? { lines: linesOf(unknown ?? text, unknown ? '\n' : delimiter).map((item) => [item]), isBroken: false }
     : wordsIn(text, placeholder ? WHOLE_LINE : WORD, options.get('E'));
   const chunks = mode === 'L' ? chunksOf(lines, size).map((chunk) => chunk.flat()) : chunksOf(lines.flat(), size);
   if (chunks.length === 0 && !options.has('r') && !isBroken) chunks.push([]);

@@ -38,6 +38,14 @@ function withLimits(name: string, work: () => number): number {
   }
 }
 
+/** The words of a program that reads the environment. Any of them may name a variable. */
+function variablesReadBy({ name, args, env }: Call): string[] {
+  const words: string[] = name === 'awk' || name === 'jq' ? (args.join().match(/\w+/g) ?? []) : [];
+  return words.some((word) => /^(?:ENVIRON|ENV|env)$/.test(word))
+    ? words.filter((word) => Object.hasOwn(env, word))
+    : [];
+}
+
 /**
  * The tools are synchronous. When one has to wait for stdin, a write or a command, it starts again afterwards, and gets the
  * recorded results of all that it has done so far.
@@ -46,6 +54,8 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
   const { name, cwd, env, routes } = call;
   const { files, gaps, clock } = run.host;
   const { touched } = run;
+  for (const variable of variablesReadBy(call)) touched.placeholder ??= gaps.addFrom(env[variable] ?? '');
+  const unknownInput = (): string | undefined => touched.placeholder ?? placeholderIn(call.args.join());
   const results: unknown[] = [];
   let [step, stdout, stderr, hasReadInput] = [0, '', '', false];
   const once = <T>(effect: () => T | Promise<T>): T => {
@@ -89,15 +99,18 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
       }),
     write(file, text, isAppending = false) {
       if (file === '/dev/stdout') return io.print(text);
+      // What is computed from an unknown value is unknown in a file too.
+      const unknown = unknownInput();
+      const content = unknown === undefined || placeholderIn(text) ? text : `${unknown}\n`;
       const failure = once(() =>
-        run.write(posix.resolve(cwd, file), encode(text), isAppending).catch((error: Error) => error),
+        run.write(posix.resolve(cwd, file), encode(content), isAppending).catch((error: Error) => error),
       );
       if (failure) throw new ToolError(failure.message, 4);
     },
     shell: (script, input) =>
       once(async () => {
         // The tool may have changed an unknown value beyond recognition.
-        if (touched.placeholder ?? placeholderIn(call.args.join())) return { code: 1, stdout: '' };
+        if (unknownInput()) return { code: 1, stdout: '' };
         const inner = withInput({ ...call, routes: { ...routes, stdout: 'pipe' } }, encode(input));
         const { code, stdout: output = '' } = await call.shell(inner, script, ['sh']);
         run.touched = touched;
