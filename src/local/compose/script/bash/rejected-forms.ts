@@ -20,7 +20,10 @@ export const REJECTED_FORMS = {
     'a date with a weekday alone or an unusual notation',
     'write `2026-01-02 10:30:00`, `@SECONDS` or `2 hours ago`',
   ],
-  zone: ['a `TZ` that is no name of a zone, or `%Z` outside UTC', 'write `TZ=Europe/Berlin`, and `%z`'],
+  zone: [
+    'a `TZ` that is no name of a zone, or `%Z` outside UTC and the US zones',
+    'write `TZ=Europe/Berlin`, and `%z`',
+  ],
   arithmetic: ['an error in `$((…))`, such as a division by 0', 'check the operands first; they must be integers'],
   integer: ['a value above 2^53 in a variable of `declare -i`', 'leave out `-i`, and assign `$((…))`'],
   braces: [

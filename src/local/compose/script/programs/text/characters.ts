@@ -17,7 +17,7 @@ export const cut: Tool = (args, io) => {
       ? { first, last }
       : fail(`invalid list '${range}'`);
   });
-  const delimiter = options.get('d') ?? '\t';
+  const delimiter = (options.get('d') ?? '\t') || '\0';
   if (encode(delimiter).length !== 1 || delimiter === '\n') options.reject(`-d '${delimiter}'`);
   if (options.has('c') && options.has('f', 'd', 's', 'output-delimiter')) options.reject(args.join(' '));
   const [isBytes, isComplement, isStrict] = [options.has('c'), options.has('complement'), options.has('s')];

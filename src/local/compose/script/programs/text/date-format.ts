@@ -30,6 +30,12 @@ export function offsetMs(timeMs: number, timeZone: string | undefined): number {
   return Number(`${sign}60000`) * (Number(hours) * 60 + Number(minutes));
 }
 
+/** Only for the main zones of North America does Intl have the abbreviations of tzdata. */
+function abbreviationOf(timeMs: number, timeZone: string | undefined): string {
+  const text = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'short' }).format(timeMs);
+  return /\b[ECMP][SD]T$/.exec(text)?.[0] ?? reject('zone', `%Z in ${timeZone}`);
+}
+
 export function formatDate(format: string, timeMs: number, zone: string | undefined): string {
   const offset = offsetMs(timeMs, zone);
   const date = new Date(Math.floor(timeMs) + offset);
@@ -84,7 +90,7 @@ export function formatDate(format: string, timeMs: number, zone: string | undefi
         .padStart(3, '0')
         .padEnd(9, '0')
         .slice(0, Number(width || 9));
-    if (name === 'Z' && !isUtc(zone)) reject('zone', `%Z in ${zone}`);
+    if (name === 'Z' && !isUtc(zone)) fields['Z'] = abbreviationOf(timeMs, zone);
     const composite = whole === `%${name}` && COMPOSITES[name];
     const field = composite ? formatDate(composite, timeMs, zone) : (fields[name] ?? reject('format', whole));
     if (typeof field === 'string')

@@ -32,12 +32,31 @@ const UNITS: Readonly<Record<string, ['months' | 'days' | 'seconds', number]>> =
 };
 const TIMES: Readonly<Record<string, string>> = { h: '%H', m: '%H:%M', s: '%T', n: '%T,%N' };
 
+const ZONES: Readonly<Record<string, string>> = {
+  est: '-05',
+  edt: '-04',
+  cst: '-06',
+  cdt: '-05',
+  mst: '-07',
+  mdt: '-06',
+  pst: '-08',
+  pdt: '-07',
+  cet: '+01',
+  cest: '+02',
+};
+
+/** Spells a zone after a time, such as `EST` or `GMT+0200`, as an offset. */
+const withOffsets = (text: string): string =>
+  text
+    .replace(/(?<=:\d\d(?:\.\d+)? )(?:gmt|utc)(?=[-+]\d\d:?\d\d$)/, '')
+    .replace(/(?<=:\d\d(?:\.\d+)? )[a-z]{2,3}t(?=$| \d{4}$)/, (name) => (ZONES[name] ? `${ZONES[name]}00` : name));
+
 function parseDate(text: string, nowMs: number, zone: string | undefined): number {
   if (/^@-?\d{1,13}(?:\.\d{1,3}0*)?$/.test(text)) return Math.round(Number(text.slice(1)) * 1000);
   const given: Record<string, string | undefined> = {};
   const shift = { months: 0, days: 0, seconds: 0 };
   let isRelative = false;
-  for (let rest = text.trim().toLowerCase(); rest !== ''; ) {
+  for (let rest = withOffsets(text.trim().toLowerCase()); rest !== ''; ) {
     const match = ITEMS.map((item) => item.exec(rest)).find(Boolean) ?? reject('date', text);
     const { count, unit, ago, ...fields } = match.groups ?? {};
     rest = rest.slice(match[0].length).trimStart();
@@ -95,7 +114,9 @@ export const date: Tool = (args, io) => {
   const format =
     operand?.slice(1) ??
     (options.has('R') ? '%a, %d %b %Y %T %z' : precision === undefined ? '%a %b %e %T %Z %Y' : standard);
-  const text = options.get('d');
+  // Digits beyond the millisecond matter only to a format that shows them.
+  const given = options.get('d');
+  const text = /%(?![1-3]N)\W?\d*N/.test(format) ? given : given?.replace(/(:\d\d)[.,](\d{1,3})\d*/, '$1.$2');
   const timeMs = text === undefined ? io.nowMs : parseDate(text, io.nowMs, zone);
   if (!(Math.abs(timeMs) < 8e15)) reject('date', text ?? '');
   io.print(`${formatDate(format, timeMs, zone)}\n`);

@@ -54,7 +54,11 @@ export const grep: Tool = (args, io) => {
     ignoresCase: options.has('i'),
     extent: options.has('x') ? 'line' : options.has('w') ? 'word' : undefined,
   };
-  const regexes = patterns.map((pattern) => new Regex(pattern, dialect));
+  // A list of names, as in `grep -vxFf keep`, may have thousands of lines.
+  const isList = dialect.syntax === 'fixed' && dialect.extent === 'line' && !options.has('i', 'o');
+  const wholeLines = new Set(isList ? patterns : []);
+  const regexes = isList ? [] : patterns.map((pattern) => new Regex(pattern, dialect));
+  const matches = (line = ''): boolean => wholeLines.has(line) || regexes.some((regex) => regex.test(line));
   const [isInverted, isOnlyMatching, listing] = [options.has('v'), options.has('o'), options.last('l', 'L')];
   const limit = options.count('m') ?? Number.POSITIVE_INFINITY;
   const findsNothing =
@@ -77,7 +81,7 @@ export const grep: Tool = (args, io) => {
     const lines = linesOf(text);
     const selected = new Set<number>();
     for (let i = 0; i < lines.length && selected.size < limit; i++)
-      if (regexes.some((regex) => regex.test(lines[i] ?? '')) !== isInverted) selected.add(i);
+      if (matches(lines[i]) !== isInverted) selected.add(i);
     let isApart = isFound;
     isFound ||= selected.size > 0;
     const isBinary = selected.size > 0 && text.includes('\0') && !options.has('a');

@@ -75,7 +75,11 @@ function bracket(token: string, dialect: Dialect): string {
 }
 
 function fromPerl(pattern: string, dialect: Dialect): string {
-  return pattern.replaceAll(ESCAPING_TOKEN, (token) => {
+  const spelled = pattern.replaceAll(
+    /\\Q(.*?)(?:\\E|$)|\\x\{([\da-fA-F]{2})\}|\\./gs,
+    (whole, quoted?: string, code?: string) => (code ? `\\x${code}` : (quoted?.replaceAll(/\W/gu, '\\$&') ?? whole)),
+  );
+  return spelled.replaceAll(/(?<!\\)\(\?P(?=<\w+>)/g, '(?').replaceAll(ESCAPING_TOKEN, (token) => {
     if (/^\[./s.test(token)) return bracket(token, dialect);
     if (token.startsWith('\\'))
       return PERL_ESCAPES[token.slice(1)] ?? (/^\\[^\W_]/.test(token) ? token : literal(token.slice(1)));
@@ -138,7 +142,7 @@ const gnuEscape = (token: string, dialect: Dialect): string =>
 
 export class Regex {
   readonly #first: RegExp;
-  /** JavaScript takes the first alternative that matches, and POSIX the longest. These leave fewer characters than their key. */
+  /** JavaScript takes the first alternative that matches, and POSIX the longest. These end after more characters than their key. */
   readonly #longer: Map<number, RegExp> | undefined;
 
   constructor(pattern: string, dialect: Dialect) {
@@ -149,10 +153,7 @@ export class Regex {
     const whole = extent === 'line' ? `^(?:${source})$` : extent ? `(?<!${WORD})(?:${source})(?!${WORD})` : source;
     const flags = `${dialect.ignoresCase || (isPerl && pattern.includes('(?i)')) ? 'i' : ''}${dialect.isMultiline ? 'm' : 's'}${isPerl ? 'd' : ''}`;
     // After a leading `.*` has failed, no later start can match. Trying each would take quadratic time.
-    const search =
-      whole.startsWith('(?:.)*') && !/[|\\]/.test(pattern.replaceAll(/\\[()]/g, '')) && !dialect.isMultiline
-        ? 'y'
-        : 'g';
+    const search = /^\(*\(\?:\.\)\*/.test(whole) && !/\||\\\d/.test(pattern) && !dialect.isMultiline ? 'y' : 'g';
     this.#first = attempt(() => new RegExp(whole, `u${search}${flags}`)) ?? reject(isPerl ? 'perl' : 'regex', pattern);
     this.#longer = !isPerl && /\||\)\\?[*+?{]/.test(pattern) ? new Map() : undefined;
   }
@@ -166,15 +167,19 @@ export class Regex {
     this.#first.lastIndex = from;
     let match = this.#first.exec(text) ?? undefined;
     while (match && this.#longer) {
-      const left = [...text.slice(match.index + match[0].length)].length;
-      if (left === 0) break;
+      const end: number = match.index + match[0].length;
+      if (end === text.length) break;
+      // Anchors need the character before the match. Counting from any earlier one would take quadratic time.
+      const start: number = Math.max(0, match.index - 2);
+      const length = [...text.slice(start, end)].length;
       const { source, flags } = this.#first;
-      const regex = this.#longer.get(left) ?? new RegExp(`(?:${source})(?![^]{${left}})`, flags.replace('g', 'y'));
-      this.#longer.set(left, regex);
-      regex.lastIndex = match.index;
-      const longer = regex.exec(text);
+      const regex =
+        this.#longer.get(length) ?? new RegExp(`(?:${source})(?<=[^]{${length + 1}})`, flags.replace('g', 'y'));
+      this.#longer.set(length, regex);
+      regex.lastIndex = match.index - start;
+      const longer = regex.exec(text.slice(start));
       if (longer === null) break;
-      match = longer;
+      match = Object.assign(longer, { index: longer.index + start, input: text });
     }
     return match;
   }

@@ -4,7 +4,7 @@ import { Options } from './options.ts';
 import { compare, encode, fail, linesOf, readFile, type Tool } from './tool.ts';
 
 const OPTIONS = `b,ignore-leading-blanks d,dictionary-order f,ignore-case g,general-numeric-sort h,human-numeric-sort M,month-sort
-  n,numeric-sort r,reverse V,version-sort c,check k,key= o,output= s,stable t,field-separator= u,unique`;
+  n,numeric-sort r,reverse V,version-sort c,check C k,key= o,output= s,stable t,field-separator= u,unique`;
 const KEY = /^([1-9]\d*)(?:\.([1-9]\d*))?([bdfghMnrV]*)(?:,([1-9]\d*)(?:\.(\d+))?([bdfghMnrV]*))?$/;
 
 /** Compared item by item. A missing item counts as 0. */
@@ -66,10 +66,14 @@ function fieldOf(line: string, number: number, separator: string | undefined, sk
 }
 
 export const sort: Tool = (args, io) => {
-  const options = new Options('sort', args, OPTIONS);
+  const options = new Options(
+    'sort',
+    args.map((arg) => arg.replace(/^--check=(?:quiet|silent)$/, '-C')),
+    OPTIONS,
+  );
   const separator = options.get('t');
   if (separator !== undefined && encode(separator).length !== 1) options.reject(`-t '${separator}'`);
-  if (options.has('c') && options.operands.length > 1) fail('extra operand not allowed with -c', 2);
+  if (options.has('c', 'C') && options.operands.length > 1) fail('extra operand not allowed with -c', 2);
   const common = [...'bdfghMnrV'].filter((flag) => options.has(flag)).join('');
   const keys = (options.has('k') ? options.all('k') : ['1']).map((key) => {
     const [, first, from = 1, startFlags = '', last, to = 0, endFlags = ''] =
@@ -94,7 +98,10 @@ export const sort: Tool = (args, io) => {
     keys.reduce((found, { sign }, i) => found || sign * compareRanks(one.ranks[i] ?? [], other.ranks[i] ?? []), 0) ||
     lastResort * compare(one.bytes, other.bytes);
   const orderAt = (row: Row, i: number): number => (i === 0 ? -1 : order(rows[i - 1] ?? row, row));
-  if (options.has('c')) return rows.some((row, i) => orderAt(row, i) >= (isUnique ? 0 : 1)) ? fail('disorder') : 0;
+  if (options.has('c', 'C')) {
+    const isSorted = rows.every((row, i) => orderAt(row, i) < (isUnique ? 0 : 1));
+    return isSorted ? 0 : options.has('C') ? 1 : fail('disorder');
+  }
   const text = rows
     .sort(order)
     .map((row, i) => (isUnique && orderAt(row, i) === 0 ? '' : `${row.line}\n`))

@@ -49,7 +49,7 @@ function compile(program: string, machine: Machine): Record<'BEGIN' | 'main' | '
   const rule = (): Statement => {
     const [first, last] = tokens.peek() === '{' ? [] : expressions.list();
     if (!/^[{;\n]?$/.test(tokens.peek())) tokens.invalid();
-    const print: Statement = () => void machine.io.print(machine.text(machine.field(0)) + machine.setting('ORS'));
+    const print: Statement = () => void machine.print(machine.text(machine.field(0)) + machine.setting('ORS'));
     const action = tokens.peek() === '{' ? statements.block() : print;
     let isInRange = false;
     return () => {

@@ -244,6 +244,9 @@ export class Expressions {
         variable().table ? fatal(`attempt to use array ${token} in a scalar context`) : variable();
       return { variable, place, get: () => place().value };
     }
+    // gawk's `match` would have stored these.
+    if (this.#tokens.peek(1) === ',' && /^"(?:start|length)"$/.test(this.#tokens.peek(2)) && this.#tokens.has('match('))
+      this.#tokens.invalid(`the ${this.#tokens.peek(2)} of a group of match`);
     const items = this.enclosed(']');
     const place = () => {
       const [key, table] = [this.keyOf(items), tableOf(variable())];

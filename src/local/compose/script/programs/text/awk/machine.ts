@@ -23,9 +23,13 @@ export class Machine {
   /** Split on demand, with the separator that was set when the record was read. */
   #fields: Value[] | undefined;
   #separator = ' ';
+  /** Set while the record has yet to be joined from changed fields. */
+  #joiner: string | undefined;
   #input: Reader | undefined;
   #operand = 0;
   #hasOpened = false;
+  /** gawk's buffer of stdout, which it writes only after it has closed the commands that it prints to. */
+  #buffered: string | undefined;
 
   constructor(io: Io, operands: readonly string[]) {
     this.io = io;
@@ -93,15 +97,22 @@ export class Machine {
 
   field(index: number): Value {
     if (index < 0) fatal(`attempt to access field ${index}`);
-    return index === 0 ? this.#record : (this.#split()[index - 1] ?? '');
+    if (index !== 0) return this.#split()[index - 1] ?? '';
+    if (this.#joiner !== undefined)
+      this.#record = this.#split()
+        .map((field) => this.text(field))
+        .join(this.#joiner);
+    this.#joiner = undefined;
+    return this.#record;
   }
 
   setField(index: number, value: Value): void {
     if (index < 0) fatal(`attempt to access field ${index}`);
-    if (index === 0) [this.#record, this.#fields, this.#separator] = [value, undefined, this.setting('FS')];
+    if (index === 0)
+      [this.#record, this.#fields, this.#joiner, this.#separator] = [value, undefined, undefined, this.setting('FS')];
     else {
+      this.#resize(Math.max(index, this.#split().length));
       this.#split()[index - 1] = value;
-      this.#resize(this.#split().length);
     }
   }
 
@@ -117,8 +128,8 @@ export class Machine {
   #resize(length: number): void {
     if (length < 0) fatal('NF set to negative value');
     const fields = this.#split();
-    this.#fields = Array.from({ length }, (_, i) => fields[i] ?? '');
-    this.#record = this.#fields.map((field) => this.text(field)).join(this.setting('OFS'));
+    if (length !== fields.length) this.#fields = Array.from({ length }, (_, i) => fields[i] ?? '');
+    this.#joiner = this.setting('OFS');
   }
 
   #recordOf(reader: Reader): Value {
@@ -169,10 +180,25 @@ export class Machine {
     return reader !== undefined && this.#recordOf(reader);
   }
 
+  print(text: string): void {
+    if (this.#buffered === undefined) this.io.print(text);
+    else this.#buffered += text;
+  }
+
+  #flushOutput(): void {
+    if (this.#buffered === undefined) return;
+    this.io.print(this.#buffered);
+    this.#buffered = [...this.#writers.values()].some(({ operator }) => operator === '|') ? '' : undefined;
+  }
+
   writeTo(operator: string, name: string, text: string): void {
-    if (name === '/dev/stdout' || name === '-') this.io.print(text);
-    else if (name === '/dev/stderr') this.io.printError(text);
+    if (name === '/dev/stdout' || name === '/dev/fd/1' || name === '-') this.print(text);
+    else if (name === '/dev/stderr' || name === '/dev/fd/2') this.io.printError(text);
     else {
+      if (operator === '|' && !this.#writers.has(name)) {
+        this.#flushOutput();
+        this.#buffered = '';
+      }
       const writer = this.#writers.get(name) ?? { operator, text: '' };
       writer.text += text;
       this.#writers.set(name, writer);
@@ -186,6 +212,11 @@ export class Machine {
   }
 
   close(name: string): number {
+    this.#flushOutput();
+    return this.#close(name);
+  }
+
+  #close(name: string): number {
     const [reader, writer] = [this.#readers.get(name), this.#writers.get(name)];
     for (const streams of [this.#readers, this.#writers]) streams.delete(name);
     if (writer === undefined) return reader?.code ?? -1;
@@ -196,6 +227,7 @@ export class Machine {
 
   /** Writes what was printed to files, so that a command can read it. */
   flush(): number {
+    this.#flushOutput();
     for (const [name, writer] of this.#writers) {
       if (writer.operator === '|') continue;
       this.io.write(name, writer.text, writer.operator === '>>');
@@ -205,6 +237,7 @@ export class Machine {
   }
 
   closeAll(): void {
-    for (const name of [...this.#writers.keys()].reverse()) this.close(name);
+    for (const name of [...this.#writers.keys()].reverse()) this.#close(name);
+    this.#flushOutput();
   }
 }

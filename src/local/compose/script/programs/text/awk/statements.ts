@@ -152,7 +152,7 @@ export class Statements {
           machine.setting('ORS');
       return void (operator && target
         ? machine.writeTo(operator, machine.text(target.get()), text)
-        : machine.io.print(text));
+        : machine.print(text));
     };
   }
 }

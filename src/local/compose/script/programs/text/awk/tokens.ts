@@ -35,6 +35,10 @@ export class Tokens {
     return this.#tokens[this.position + ahead] ?? '';
   }
 
+  has(token: string): boolean {
+    return this.#tokens.includes(token);
+  }
+
   take(): string {
     return this.#tokens[this.position++] || this.invalid();
   }
