@@ -12,7 +12,7 @@ const EXAMPLES: Record<RejectedForm, string> = {
   jq: 'jq -n input_filename',
   format: 'printf %a 1',
   date: 'date -d "last monday"',
-  zone: 'TZ=Europe/Berlin date',
+  zone: 'TZ=CET-1CEST,M3.5.0 date',
   arithmetic: 'y=$((1 / 0))',
   integer: 'declare -i n=2**60',
   braces: 'a=1; echo $a{b,c}',

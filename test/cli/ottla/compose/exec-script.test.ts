@@ -164,6 +164,7 @@ test.each([
   [`IFS=- read -ra a <<< "$HOSTNAME"; P=\${a[1]}`, '$HOSTNAME'],
   [`IFS=-; a=($HOSTNAME); P=\${a[1]}`, '$HOSTNAME'],
   ['P=$(printenv OTHER)', '$OTHER'],
+  ['P=$(TZ=Asia/Shanghai date +%Z)', '%Z in Asia/Shanghai'],
   ['ssh other kafka-topics --list', 'ssh'],
   ['echo "#!/usr/bin/python" > /tmp/a; /tmp/a', '/tmp/a'],
   ['trap "exit 1" ERR; false', 'trap ERR'],
@@ -190,6 +191,7 @@ test.each([
   'cd /opt/kafka/bin',
   'echo $HOSTNAME',
   '[ -z "$P" ] && P=a',
+  'echo "[$(TZ=Asia/Shanghai date)] deleting"',
   '[ -f /tmp/marker ] || touch /tmp/marker',
   'cub kafka-ready -b kafka:9092 1 1',
 ])('%s does not prevent a deletion', async (start) => {

@@ -21,7 +21,7 @@ export const REJECTED_FORMS = {
     'write `2026-01-02 10:30:00`, `@SECONDS` or `2 hours ago`',
   ],
   zone: [
-    'a `TZ` that is no name of a zone, or `%Z` outside UTC and the US zones',
+    'a `TZ` that is no name of a zone, or `%Z` of `printf` and `awk` for a zone without a common abbreviation',
     'write `TZ=Europe/Berlin`, and `%z`',
   ],
   arithmetic: ['an error in `$((…))`, such as a division by 0', 'check the operands first; they must be integers'],

@@ -30,13 +30,31 @@ export function offsetMs(timeMs: number, timeZone: string | undefined): number {
   return Number(`${sign}60000`) * (Number(hours) * 60 + Number(minutes));
 }
 
-/** Only for the main zones of North America does Intl have the abbreviations of tzdata. */
-function abbreviationOf(timeMs: number, timeZone: string | undefined): string {
-  const text = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'short' }).format(timeMs);
-  return /\b[ECMP][SD]T$/.exec(text)?.[0] ?? reject('zone', `%Z in ${timeZone}`);
+/** The abbreviations of tzdata that Intl has in the locale of their region. */
+const ABBREVIATIONS = {
+  'en-US': /\b[ECMP][SD]T$/,
+  'en-GB': /\b(?:GMT|BST|[CEW]ES?T)$/,
+  'en-AU': /\b(?:A[CEW]|NZ)[SD]T$/,
+  'en-IN': /\bIST$/,
+  'ja-JP': /JST$/,
+};
+
+function abbreviationOf(timeMs: number, timeZone: string | undefined): string | undefined {
+  if (timeZone === 'GMT') return timeZone;
+  for (const [locale, pattern] of Object.entries(ABBREVIATIONS)) {
+    const text = new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' }).format(timeMs);
+    if (pattern.test(text)) return pattern.exec(text)?.[0];
+  }
+  return undefined;
 }
 
-export function formatDate(format: string, timeMs: number, zone: string | undefined): string {
+/** @param unknown gives the text for an abbreviation that Intl lacks; by default that is rejected */
+export function formatDate(
+  format: string,
+  timeMs: number,
+  zone: string | undefined,
+  unknown = (name: string): string => reject('zone', name),
+): string {
   const offset = offsetMs(timeMs, zone);
   const date = new Date(Math.floor(timeMs) + offset);
   const [year, month, day, weekday, hour] = [
@@ -90,7 +108,7 @@ export function formatDate(format: string, timeMs: number, zone: string | undefi
         .padStart(3, '0')
         .padEnd(9, '0')
         .slice(0, Number(width || 9));
-    if (name === 'Z' && !isUtc(zone)) fields['Z'] = abbreviationOf(timeMs, zone);
+    if (name === 'Z' && !isUtc(zone)) fields['Z'] = abbreviationOf(timeMs, zone) ?? unknown(`%Z in ${zone}`);
     const composite = whole === `%${name}` && COMPOSITES[name];
     const field = composite ? formatDate(composite, timeMs, zone) : (fields[name] ?? reject('format', whole));
     if (typeof field === 'string')

@@ -119,6 +119,6 @@ export const date: Tool = (args, io) => {
   const text = /%(?![1-3]N)\W?\d*N/.test(format) ? given : given?.replace(/(:\d\d)[.,](\d{1,3})\d*/, '$1.$2');
   const timeMs = text === undefined ? io.nowMs : parseDate(text, io.nowMs, zone);
   if (!(Math.abs(timeMs) < 8e15)) reject('date', text ?? '');
-  io.print(`${formatDate(format, timeMs, zone)}\n`);
+  io.print(`${formatDate(format, timeMs, zone, io.unknown)}\n`);
   return 0;
 };

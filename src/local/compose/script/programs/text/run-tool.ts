@@ -85,6 +85,7 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
       stdout += text;
       if (stdout.length > MAX_BUFFER_BYTES) reject('limit', `64 MiB from ${name}`);
     },
+    unknown: (what) => gaps.placeholder(what),
     printError(text) {
       stderr += text;
     },

@@ -10,6 +10,8 @@ export interface Io {
   readonly isInputFile: boolean;
   print(text: string): void;
   printError(text: string): void;
+  /** The placeholder for a value that ottla lacks. A script may print it, but no Kafka tool gets it. */
+  readonly unknown: (name: string) => string;
   /** `-` is stdin. Undefined for a file that cannot be read. */
   read(file: string): string | undefined;
   /** The names in a directory. Undefined for anything else. */
