@@ -14,6 +14,7 @@ const MAX_DEPTH = 100;
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ@_';
 const TOKEN =
   /\d[\w#@]*|[A-Za-z_]\w*(?:\[(?:\[[^\]]*\]|[^\]])*\])?|(?:\+\+|--)(?:(?=\s*[A-Za-z_])|(?<=(?:\b[A-Za-z_]\w*|\])\s*..))|\*\*|&&|\|\||(?:<<|>>|[-+*/%&|^<>=!])=?|\S/g;
+const INVALID_TOKEN = /^[^-\w+*/%&|^<>=!~?:,()]/;
 const LEVELS = ['||', '&&', '|', '^', '&', '== !=', '< <= > >=', '<< >>', '+ -', '* / %', '**'].map((level) =>
   level.split(' '),
 );
@@ -65,8 +66,11 @@ function numberOf(token: string): bigint {
 export function evaluate(text: string, operands: Operands, depth = 0): bigint {
   if (depth > MAX_DEPTH) fail('expression recursion level exceeded');
   const tokens: string[] = text.match(TOKEN) ?? [];
-  const accept = (...wanted: string[]): string | undefined =>
-    wanted.includes(tokens[0] ?? '') ? tokens.shift() : undefined;
+  const accept = (...wanted: string[]): string | undefined => {
+    // bash fails as soon as it looks ahead at such a character, so `x = 1.5` assigns nothing.
+    if (INVALID_TOKEN.test(tokens[0] ?? '')) fail('syntax error: invalid arithmetic operator');
+    return wanted.includes(tokens[0] ?? '') ? tokens.shift() : undefined;
+  };
   const expect = (token: string): string => accept(token) ?? fail('syntax error in expression');
   const calculate = (operator: string, one: bigint, other: bigint, isLive: boolean): bigint =>
     BigInt.asIntN(
