@@ -25,7 +25,9 @@ function inShell(call: Call): Promise<Result> {
 /** Spells options as just-bash knows them. */
 function knownArgs({ name, args }: Call): readonly string[] {
   if (!FILTER.test(name)) return args;
-  return args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
+  return args
+    .filter((arg) => !COSMETIC_OPTION.test(arg))
+    .map((arg) => (arg === '/dev/stdin' ? '-' : name === 'rev' && arg === '-' ? './-' : arg));
 }
 
 function readsStdin({ name, args }: Call, hasReadFile: boolean): boolean {
