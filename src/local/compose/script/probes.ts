@@ -72,7 +72,6 @@ export class Probes {
   readonly #run: ScriptRun;
   readonly #interpreter: Interpreter;
   #count = 0;
-  #markedHits = 0;
   #hasInput = false;
   /** How many placeholders had been used at the start of each condition. */
   readonly #conditionStarts = new Map<string, number>();
@@ -103,11 +102,6 @@ export class Probes {
         return SUCCESS;
       case 'placeholder':
         return print(gaps.addFrom(last));
-      case 'mark':
-        this.#markedHits = gaps.hits;
-        return SUCCESS;
-      case 'since':
-        return print(gaps.hits > this.#markedHits ? gaps.placeholder('a calculation') : '');
       case 'condition':
         this.#conditionStarts.set(last, gaps.uses.length);
         return SUCCESS;

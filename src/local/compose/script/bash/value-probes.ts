@@ -158,17 +158,6 @@ export function withValueProbes(node: Node, outer: Scope): Node | Node[] {
       };
       return variable(node.parameter, outputOf(call));
     }
-    case 'ArithmeticExpansion': {
-      const names = nodesIn(node).flatMap((each) =>
-        each.type === 'ArithVariable' ? each.name : each.type === 'ArithBracedExpansion' ? each.content : [],
-      );
-      const probed = [...new Set(names)].filter((name) => isProbed(name, scope));
-      const parts = [...probed.map((name) => placeholderOf(name, probe('unset', name))), node];
-      // The commands in it are only text in the tree.
-      return nodesIn(node).some(({ type }) => type === 'ArithCommandSubst')
-        ? [probe('mark'), ...parts, probe('since')]
-        : parts;
-    }
     default:
       return below(node);
   }
