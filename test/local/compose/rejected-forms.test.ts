@@ -21,6 +21,7 @@ const EXAMPLES: Record<RejectedForm, string> = {
   bytes: 'echo aé | sed "s/x*/-/g"',
   fields: 'a=; printf %s $a"$a"',
   declaration: 'declare a=1 b=($(echo c))',
+  input: 'seq 3 | { head -1; cat; }',
   limit: 'seq 1000001',
 };
 const DELETE = 'kafka-topics --delete --topic "a$x"';
@@ -49,6 +50,22 @@ test.each([
   expect(await execScript(`x=$(${script} 2>/dev/null || true); ${DELETE}`)).toMatchObject({
     calls: [],
     error: expect.stringContaining(messageOf('limit')),
+  });
+});
+
+test.each([
+  'seq 3 | { cat; read a; }',
+  'seq 3 | { a=$(sed 1q); sort; }',
+  'seq 3 | { (read a); read b; }',
+  'seq 3 | (sh -c "read a"; xargs)',
+  'seq 3 | { eval "grep -q 1"; rev; }',
+  'seq 3 | sh -c "wc -l; wc -l"',
+  'f() { head -1; tail -1; }; seq 3 | f',
+  'seq 3 >/tmp/a; while read a; do cat; done </tmp/a',
+])('no command gets what another has read: %s', async (script) => {
+  expect(await execScript(`${script}; ${DELETE}`)).toMatchObject({
+    calls: [],
+    error: expect.stringContaining(messageOf('input')),
   });
 });
 

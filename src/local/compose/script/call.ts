@@ -34,6 +34,8 @@ export interface Call {
   readonly routes: Routes;
   /** The buffered input; empty when the route is `stdin`. */
   readonly stdin: Buffer;
+  /** The ID of bash/shared-input.ts, which is empty when no other command has this input, and the size of `stdin`. */
+  readonly input: { readonly id: string; readonly size: number };
   /** For a Kafka tool: the files of its own redirections, which bypass the interpreter's buffers. */
   readonly streams?: FileStreams;
   /** Runs a script in a new shell. `argv` starts with `$0`. */
@@ -50,7 +52,13 @@ export function withCommand(call: Call, [name = '', ...args]: readonly string[])
 }
 
 export function withInput(call: Call, stdin: Buffer): Call {
-  return { ...call, stdin, routes: { ...call.routes, stdin: 'pipe' }, original: undefined };
+  return {
+    ...call,
+    stdin,
+    input: { id: '', size: stdin.length },
+    routes: { ...call.routes, stdin: 'pipe' },
+    original: undefined,
+  };
 }
 
 export const isBuffered = (route: Route): boolean => route === 'pipe' || route === 'file';

@@ -144,6 +144,7 @@ export class Probes {
       case 'input':
         return print(await this.#inputOf(call.args));
       case 'read':
+        run.inputs.afterRead(call);
         return afterRead(call, run);
       case 'eval':
         return this.#load(call, call.args.join(' '));
@@ -188,10 +189,10 @@ export class Probes {
     return input;
   }
 
-  async #load({ routes }: Call, text: string, argv: readonly string[] = []): Promise<Result> {
+  async #load(call: Call, text: string, argv: readonly string[] = []): Promise<Result> {
     const { tree } = await this.#interpreter.parse(text);
     if (tree === undefined) throw new ScriptError(`${argv[0] ?? 'the text of eval'} has a syntax error`);
-    this.#interpreter.rewriter.load(tree, routes, argv);
+    this.#interpreter.rewriter.load(tree, call, argv);
     return SUCCESS;
   }
 

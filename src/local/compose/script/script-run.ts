@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { decodeText, TextError } from '../../../common/base/text/decode.ts';
 import { fileError } from '../container/container-files.ts';
 import type { FileAccess } from './bash/file-adapter.ts';
+import { SharedInputs } from './bash/shared-input.ts';
 import { type Call, isBuffered, type Result } from './call.ts';
 import type { ScriptHost } from './host.ts';
 import { IMAGE_VARIABLE } from './image.ts';
@@ -15,6 +16,7 @@ const SOCKET = /^\/dev\/tcp\/([^/]+)\/([^/]+)$/;
 export class ScriptRun implements FileAccess {
   readonly host: ScriptHost;
   readonly waits: Waits;
+  readonly inputs = new SharedInputs();
   /** Runs any command but a builtin or a function. */
   readonly dispatch: (call: Call) => Promise<Result>;
   /** The innermost `timeout`. Programs run one at a time. */
@@ -90,7 +92,9 @@ export class ScriptRun implements FileAccess {
   }
 
   async input(call: Call): Promise<Buffer> {
-    return call.routes.stdin === 'stdin' ? this.restOfInput() : call.stdin;
+    if (call.routes.stdin === 'stdin') return this.restOfInput();
+    this.inputs.take(call);
+    return call.stdin;
   }
 
   async restOfInput(): Promise<Buffer> {

@@ -20,6 +20,7 @@ import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude
 import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
 import { routesIn, routeVariables } from './routes.ts';
+import { INPUT_VARIABLE } from './shared-input.ts';
 import type { Script } from './tree.ts';
 import { checkEdges } from './words.ts';
 
@@ -89,6 +90,7 @@ export class Interpreter {
   readonly #bash: Bash;
   /** The package exports its parser only through the plugins of an instance. */
   readonly #parser = new Bash({ commands: [], defenseInDepth: false });
+  #shellCount = 0;
 
   constructor({ files, env, cwd, isInit, isUnknownVariable, run, probe }: InterpreterOptions) {
     const parse = (text: string): Script => this.#parser.transform(text).metadata['tree'] as Script;
@@ -173,7 +175,13 @@ export class Interpreter {
       const names = Object.keys(call.env).filter((each) => /^[A-Za-z_]\w*$/.test(each));
       const start = `export PATH ${names.join(' ')}; set -- ${argv.map(shellQuote).join(' ')}; `;
       const own = { 0: file, [FILE_VARIABLE]: file, IFS: ' \t\n', OPTIND: '1', OSTYPE: 'linux-gnu', PWD: cwd };
-      const env = { PATH: '/usr/bin', ...call.env, ...own, ...routeVariables(call.routes) };
+      const env = {
+        PATH: '/usr/bin',
+        ...call.env,
+        ...own,
+        ...routeVariables(call.routes),
+        [INPUT_VARIABLE]: call.input.id || `shell${this.#shellCount++}`,
+      };
       const stdin = call.stdin.toString('latin1');
       const options = { cwd, env, replaceEnv: true, rawScript: true, stdin, stdinKind: 'bytes' } as const;
       return resultOf(exec(start + disguised(await this.#untilSyntaxError(script)), options));
@@ -185,6 +193,7 @@ export class Interpreter {
       variables,
       routes,
       shell,
+      input: { id: variables.get(INPUT_VARIABLE) ?? '', size: String(context.stdin).length },
       env: Object.fromEntries(Object.entries(exportedEnv).filter(([each]) => !each.startsWith(PRIVATE_PREFIX))),
       get stdin() {
         return Buffer.from(routes.stdin === 'null' ? '' : String(context.stdin), 'latin1');

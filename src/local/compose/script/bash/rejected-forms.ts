@@ -47,6 +47,10 @@ export const REJECTED_FORMS = {
     'write a pattern that cannot be empty',
   ],
   declaration: ['an array after another variable in one declaration', 'declare each array by itself'],
+  input: [
+    'a second reader of one pipe or `<`, as in `| { head -1; cat; }`',
+    'take the first lines with `read`, or give each command its own input',
+  ],
   limit: ['a script beyond its limits', OUTSIDE],
 } as const satisfies Record<string, readonly [form: string, alternative: string]>;
 

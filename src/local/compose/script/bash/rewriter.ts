@@ -1,6 +1,6 @@
 /** Prepares a syntax tree, so that ottla sees every command that the script runs. */
 
-import type { Routes } from '../call.ts';
+import type { Call, Routes } from '../call.ts';
 import { toolNameOf } from '../tools.ts';
 import { Calculations } from './calculations.ts';
 import { valuesIn, withConditionProbes } from './condition-probes.ts';
@@ -9,6 +9,7 @@ import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './pr
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
 import { isProducer, withoutSampleData } from './sample-data.ts';
+import { InputIds } from './shared-input.ts';
 import { withStreamedFiles } from './streamed-files.ts';
 import {
   type Command,
@@ -57,6 +58,7 @@ export class Rewriter {
   readonly #prelude: readonly Statement[];
   /** The definitions of the functions that `export -f` gives to later shells. */
   readonly #exported: Statement[] = [];
+  readonly #inputIds: InputIds;
   #loopCount = 0;
   #inheritsErrorExit = false;
 
@@ -72,12 +74,13 @@ export class Rewriter {
     this.#textTools = textTools;
     this.#isUnknownVariable = isUnknownVariable;
     this.calculations = new Calculations(this.#template);
+    this.#inputIds = new InputIds(this.#template);
     this.#prelude = this.#linked(this.#template(PRELUDE));
   }
 
   /** Rewrites the whole script of a shell. */
   shell(tree: Script): Script {
-    const BODY = this.#rewritten(mapTree(tree, restoreDeclaration)).statements;
+    const BODY = this.#inputIds.rewrite(this.#rewritten(mapTree(tree, restoreDeclaration)), undefined).statements;
     const nodes = nodesIn(tree);
     const mayTrap = nodes.some((node) => /^(?:trap|eval|source|\.)$/.test(nameOf(node) ?? ''));
     const statements = this.#linked(mayTrap ? this.#template(WITH_EXIT_TRAP, { BODY }) : BODY);
@@ -87,9 +90,10 @@ export class Rewriter {
   }
 
   /** Rewrites the text of `eval`, or with `argv` a sourced file, to run next. */
-  load(parsed: Script, routes: Routes, argv: readonly string[] = []): void {
+  load(parsed: Script, { routes, input }: Call, argv: readonly string[] = []): void {
     const tree = mapTree(parsed, restoreDeclaration);
-    const { statements } = this.#rewritten(argv.length > 0 ? asSourced(tree, argv, this.#template) : tree, routes);
+    const rewritten = this.#rewritten(argv.length > 0 ? asSourced(tree, argv, this.#template) : tree, routes);
+    const { statements } = this.#inputIds.rewrite(rewritten, literal(input.id));
     this.#keepExported(nodesIn(tree), statements);
     this.#loaded.body = this.#linked(statements);
   }

@@ -72,6 +72,7 @@ export const dispatch: Program = (call, run) => {
     return run.unknown(call, run.host.gaps.placeholder(call.name), 127);
   }
   if (tool !== undefined) {
+    if (tool.endsWith('console-producer') && !call.streams?.stdin) run.inputs.take(call);
     run.waits.onTool([tool, ...call.args]);
     return run.host.runTool(
       withCommand(call, [tool, ...call.args.map((arg) => run.withOwnAddress(arg))]),

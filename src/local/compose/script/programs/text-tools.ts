@@ -31,7 +31,8 @@ function knownArgs({ name, args }: Call): readonly string[] {
 }
 
 function readsStdin({ name, args }: Call, hasReadFile: boolean): boolean {
-  return FILTER.test(name) && (!hasReadFile || name === 'tee' || args.includes('-'));
+  const hasFile = hasReadFile || args.some((arg) => /^\/dev\/fd\/[1-9]/.test(arg));
+  return FILTER.test(name) && (!hasFile || name === 'tee' || args.includes('-'));
 }
 
 async function runOwn(tool: Tool, call: Call, run: ScriptRun): Promise<Result> {
@@ -92,6 +93,7 @@ export const textTool: Program = async (call, run) => {
   const hasInput = readsStdin(call, touched.hasRead === true);
   // The run without input has shown that it needs some.
   if (hasInput && routes.stdin === 'stdin' && !result.stderr) return inShell(withInput(call, await run.input(call)));
+  if (hasInput && !result.stderr) run.inputs.take(call);
   const placeholder =
     touched.placeholder ?? gaps.addFrom(call.args.join()) ?? (hasInput ? gaps.addFrom(call.stdin) : undefined);
   if (placeholder !== undefined) {

@@ -73,7 +73,9 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
   const readInput = (): string | Promise<string> => {
     if (hasReadInput) return '';
     hasReadInput = true;
-    return routes.stdin === 'stdin' ? run.input(call).then(textOf) : textOf(call.stdin);
+    if (routes.stdin === 'stdin') return run.input(call).then(textOf);
+    run.inputs.take(call);
+    return textOf(call.stdin);
   };
   const readFile = (path: string): Promise<string | undefined> => call.readFile(path).then(textOf, () => undefined);
   const io: Io = {
