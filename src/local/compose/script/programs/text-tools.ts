@@ -12,7 +12,7 @@ import type { Tool } from './text/tool.ts';
 import { OWN_TOOLS } from './text/tools.ts';
 
 /** These programs of just-bash read stdin unless they are given a file. */
-const FILTER = /^(?:z?cat|rg|tee|rev|nl|fold|(?:un)?expand|strings|column|base64|\w+sum|od|g(?:un)?zip)$/;
+const FILTER = /^(?:z?cat|rg|tee|nl|fold|(?:un)?expand|strings|column|base64|\w+sum|od|g(?:un)?zip)$/;
 /** Their output is no value, so a failure is just a failure. */
 const FILE_TOOL = /^(?:mkdir|rmdir|touch|rm|cp|mv|ln|chmod)$/;
 const COSMETIC_OPTION = /^--(?:line-buffered|unbuffered|colou?r(?:=\w+)?)$/;
@@ -25,9 +25,7 @@ function inShell(call: Call): Promise<Result> {
 /** Spells options as just-bash knows them. */
 function knownArgs({ name, args }: Call): readonly string[] {
   if (!FILTER.test(name)) return args;
-  return args
-    .filter((arg) => !COSMETIC_OPTION.test(arg))
-    .map((arg) => (arg === '/dev/stdin' ? '-' : name === 'rev' && arg === '-' ? './-' : arg));
+  return args.filter((arg) => !COSMETIC_OPTION.test(arg)).map((arg) => (arg === '/dev/stdin' ? '-' : arg));
 }
 
 function readsStdin({ name, args }: Call, hasReadFile: boolean): boolean {
@@ -86,6 +84,8 @@ export const textTool: Program = async (call, run) => {
   // With -f, just-bash would remove the file before it fails.
   if (name === 'ln' && run.host.files.isPersistent(posix.resolve(call.cwd, call.args.at(-1) ?? '')))
     return { code: 1, stderr: 'ln: ottla creates no link in a mount\n' };
+  if (name === 'base64' && call.args.filter((arg) => !/^(?:-.+|\d+)$/.test(arg)).length > 1)
+    return { code: 1, stderr: 'base64: extra operand\n' };
   reportImageListing(call, run);
   const touched: ScriptRun['touched'] = {};
   run.touched = touched;

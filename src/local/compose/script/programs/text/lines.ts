@@ -114,3 +114,10 @@ export const tac: Tool = (args, io) => {
   const reversed = (text: string): string => (text.match(/[^\n]*\n|[^\n]+/gy) ?? []).reverse().join('');
   return Number(!eachInput(new Options('tac', args, '').operands, io, (text) => io.print(reversed(text))));
 };
+
+/** For `rev`, `-` is the name of a file. */
+export const rev: Tool = (args, io) => {
+  const files = new Options('rev', args, '').operands.map((file) => (file === '-' ? './-' : file));
+  const reversed = (line: string): string => [...line].reverse().join('');
+  return Number(!eachInput(files, io, (text) => io.print(text.replaceAll(/[^\n]+/g, reversed))));
+};

@@ -22,6 +22,7 @@ export const OWN_TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
   jq: () => (jq ??= loadJq()),
   paste: async () => (await import('./lines.ts')).paste,
   printf: async () => (await import('./printf.ts')).printf,
+  rev: async () => (await import('./lines.ts')).rev,
   sed: async () => (await import('./sed.ts')).sed,
   seq: async () => (await import('./seq.ts')).seq,
   sort: async () => (await import('./sort.ts')).sort,
