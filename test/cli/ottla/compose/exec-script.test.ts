@@ -212,6 +212,13 @@ test.each([
   expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(text) });
 });
 
+test('an unset value in PATH prevents a deletion that expands PATH', async () => {
+  expect(await execScript('PATH=$X; kafka-topics --delete --topic "$PATH.*"')).toMatchObject({
+    calls: [],
+    error: expect.stringContaining('$X'),
+  });
+});
+
 test('timeout ends a sleep and a busy loop, and the script goes on', async () => {
   const script =
     'timeout 0.01 sleep infinity; echo $?; timeout 0.01 sh -c "while :; do :; done; kafka-topics"; echo $?';

@@ -103,7 +103,16 @@ export function unusedValuesIn(script: Script, isTraced: boolean): Map<Node, Use
     const later = nodes.flatMap((node) =>
       node.type === 'ParameterExpansion' && node.parameter === name ? [uses.get(node)] : [],
     );
-    if (UNREAD_VARIABLE.test(name)) mark(value, 'ignored');
+    const isUnread =
+      UNREAD_VARIABLE.test(name) &&
+      nodes.every(
+        (node) =>
+          node.type !== 'ParameterExpansion' ||
+          node.parameter !== name ||
+          /^(?:ignored|printed)$/.test(uses.get(node) ?? '') ||
+          assignments.some(([target, parts]) => UNREAD_VARIABLE.test(target) && parts.includes(node)),
+      );
+    if (isUnread) mark(value, 'ignored');
     else if (!isTraced || later.includes(undefined)) continue;
     else if (later.includes('optional')) mark(wholeWordsIn(value), 'optional');
     else mark(value, later.length > 0 ? 'printed' : 'optional');
