@@ -21,7 +21,9 @@ const EXAMPLES: Record<RejectedForm, string> = {
   bytes: 'echo aé | sed "s/x*/-/g"',
   fields: 'a=; printf %s $a"$a"',
   declaration: 'declare a=1 b=($(echo c))',
+  count: 'echo éab | read -n 2 a',
   input: 'seq 3 | { head -1; cat; }',
+  syntax: `sh -c 'echo "$(echo "$(echo ")")")"'`,
   limit: 'seq 1000001',
 };
 const DELETE = 'kafka-topics --delete --topic "a$x"';
@@ -66,6 +68,13 @@ test.each([
   expect(await execScript(`${script}; ${DELETE}`)).toMatchObject({
     calls: [],
     error: expect.stringContaining(messageOf('input')),
+  });
+});
+
+test.each(['$(true)"$a"', '$a"$(true)"'])('an empty word is not dropped: %s', async (word) => {
+  expect(await execScript(`a=; kafka-topics ${word}`)).toMatchObject({
+    calls: [],
+    error: expect.stringContaining(messageOf('fields')),
   });
 });
 

@@ -1,8 +1,9 @@
 /** Answers the probes that bash/rewriter.ts puts into a script. */
-import { isUtf8 } from 'node:buffer';
+import { isAscii, isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { sleep } from '../../../common/base/clock.ts';
 import type { Interpreter } from './bash/interpreter.ts';
+import { reject } from './bash/rejected-forms.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from './call.ts';
 import { ScriptError } from './host.ts';
 import { FUNCTION_LIBRARY } from './image.ts';
@@ -29,6 +30,18 @@ function unsetValue(call: Call, run: ScriptRun, isUsed = true): string {
   const kind = run.isUnknownVariable(name) || run.distrustsUnset ? 'missing' : 'assumed';
   if (kind === 'assumed') checkUnbound(call);
   return isUsed ? gaps.add(`$${name}`, kind) : gaps.mention(`$${name}`, kind);
+}
+
+const optionOf = (args: readonly string[], option: string): string | undefined =>
+  new RegExp(`(?:^|\0)-[rse]*${option}\0?([^\0]*)`).exec(args.join('\0'))?.[1];
+
+/** The `read -n` of just-bash counts bytes, where bash counts characters. */
+function checkCount([builtin, ...args]: readonly string[], input: Buffer): void {
+  const start = input.subarray(0, Number(optionOf(args, '[nN]') ?? 0));
+  const isShorter =
+    start.length === input.length || (optionOf(args, 'n') && start.includes(optionOf(args, 'd') ?? '\n'));
+  if (builtin === 'read' && optionOf(args, 'u') === undefined && !isShorter && !isAscii(start))
+    reject('count', args.join(' '));
 }
 
 /** After `read`, no field of an unknown line is empty. just-bash also leaves the fields undecoded. */
@@ -143,6 +156,9 @@ export class Probes {
         return print(call.stdin);
       case 'input':
         return print(await this.#inputOf(call.args));
+      case 'count':
+        checkCount(call.args, call.stdin);
+        return SUCCESS;
       case 'read':
         run.inputs.afterRead(call);
         return afterRead(call, run);
@@ -179,11 +195,10 @@ export class Probes {
     if (args.some((arg) => /^-\w*u/.test(arg))) return '';
     const prompt = args.find((_, i) => /^-\w*p$/.test(args[i - 1] ?? ''));
     if (prompt && host.isTerminal) await host.write('stderr', Buffer.from(prompt));
-    const optionOf = (option: string): string | undefined =>
-      new RegExp(`(?:^|\0)-[rse]*${option}\0?([^\0]*)`).exec(args.join('\0'))?.[1];
     const input = await (builtin === 'read'
-      ? this.#run.inputUpTo(optionOf('d'), Number(optionOf('n')))
+      ? this.#run.inputUpTo(optionOf(args, 'd'), Number(optionOf(args, 'n')))
       : this.#run.restOfInput());
+    checkCount([builtin ?? '', ...args], input);
     if (input.length === 0 && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
     this.#hasInput = true;
     return input;

@@ -3,12 +3,14 @@
  * disguised while the text is parsed. They are restored everywhere, because the text may have been in quotes.
  */
 
-const SIGNS = '()<>&|!$. "';
+const SIGNS = '()<>&|!$. "#';
 /** Unicode reserves the characters from here on for a program's internal use. */
 const FIRST_DISGUISE = 0xfdd0;
 /** After `$`, or where a command begins. */
 const START = /\((?=\()(?<=(?:(?<!\\)\$|(?:^|[;&|({!)]|\b(?:if|then|else|elif|for|while|until|do))[ \t]*)\()/gm;
 const MAX_LENGTH = 1000;
+
+export const disguiseSign = (sign: string): string => String.fromCharCode(FIRST_DISGUISE + SIGNS.indexOf(sign));
 
 const STEP = /^(?:\w+(?:[<>+-]?=|[<>])\$?\{?#?\w{1,15}(?:\[@\])?\}?|\w+(?:\+\+|--)|)$/;
 
@@ -35,9 +37,7 @@ export function disguiseArithmetic(script: string): string {
   for (const { index } of script.matchAll(START)) {
     const end = index < done ? undefined : endOf(script, index + 2);
     if (end === undefined || isCounting(script.slice(index + 2, end))) continue;
-    const inside = script
-      .slice(index + 2, end)
-      .replaceAll(/[()<>&|!. "]|\$(?=[(!. "])/g, (sign) => String.fromCharCode(FIRST_DISGUISE + SIGNS.indexOf(sign)));
+    const inside = script.slice(index + 2, end).replaceAll(/[()<>&|!. "]|\$(?=[(!. "])/g, disguiseSign);
     result += script.slice(done, index + 2) + inside;
     done = end;
   }
@@ -48,7 +48,7 @@ export function restoreArithmetic<T extends object>(tree: T): T {
   const fields = tree as Record<string, unknown>;
   for (const [key, value] of Object.entries(fields)) {
     if (typeof value === 'string')
-      fields[key] = value.replaceAll(/[\ufdd0-\ufdda]/g, (sign) => SIGNS.charAt(sign.charCodeAt(0) - FIRST_DISGUISE));
+      fields[key] = value.replaceAll(/[\ufdd0-\ufddb]/g, (sign) => SIGNS.charAt(sign.charCodeAt(0) - FIRST_DISGUISE));
     else if (typeof value === 'object' && value !== null) restoreArithmetic(value);
   }
   return tree;

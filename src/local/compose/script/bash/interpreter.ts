@@ -17,6 +17,7 @@ import { comparison } from './comparisons.ts';
 import { disguiseDeclarations } from './declared-arrays.ts';
 import { disguiseArithmetic, restoreArithmetic } from './double-parentheses.ts';
 import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude.ts';
+import { respelled } from './quotes.ts';
 import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
 import { routesIn, routeVariables } from './routes.ts';
@@ -43,6 +44,12 @@ interface InterpreterOptions {
   readonly run: (call: Call) => Promise<Result>;
   /** Answers the probes that the rewriter has put into the script. */
   readonly probe: (call: Call) => Promise<Result>;
+}
+
+interface Parsed {
+  readonly tree: Script | undefined;
+  readonly stderr: string;
+  readonly text: string;
 }
 
 /** The advice in these texts is for programmers who embed just-bash. */
@@ -132,12 +139,23 @@ export class Interpreter {
     return resultOf(this.#bash.exec(command.map(shellQuote).join(' '), { env, signal, rawScript: true }));
   }
 
-  /** The tree is undefined after a syntax error. Unlike `transform`, this keeps the indentation of continued lines. */
-  async parse(text: string): Promise<{ tree: Script | undefined; stderr: string }> {
+  /** The tree is undefined after a syntax error. `text` is the spelling that just-bash understands. */
+  async parse(script: string): Promise<Parsed> {
+    const parsed = await this.#parse(script);
+    const text = parsed.tree ? undefined : respelled(script);
+    if (text === undefined) return parsed;
+    const second = await this.#parse(text);
+    if (second.tree) return second;
+    if (second.stderr.includes('unexpected EOF while looking')) reject('syntax', second.stderr.trim());
+    return parsed;
+  }
+
+  /** Unlike `transform`, this keeps the indentation of continued lines. */
+  async #parse(text: string): Promise<Parsed> {
     const { metadata, stderr } = await this.#parser.exec(text.trim() ? disguised(text) : ':', {
       rawScript: true,
     });
-    return { tree: metadata?.['tree'] as Script | undefined, stderr };
+    return { tree: metadata?.['tree'] as Script | undefined, stderr, text };
   }
 
   /** Answers the probes that need nothing of the container. */
@@ -156,13 +174,13 @@ export class Interpreter {
 
   /** bash runs the lines before a syntax error. */
   async #untilSyntaxError(script: string): Promise<string> {
-    const { tree, stderr } = await this.parse(script);
-    if (tree !== undefined) return script;
+    const { tree, stderr, text } = await this.parse(script);
+    if (tree !== undefined) return text;
     const failure = `printf %s ${shellQuote(stderr)} >&2; builtin exit 2`;
     const lines = script.split('\n');
     for (let count = 1; count <= MAX_BROKEN_LINES; count++) {
       const start = lines.slice(0, -count).join('\n');
-      if (!/(?:[\\|]|&&)\s*$/.test(start) && (await this.parse(start)).tree) return `${start}\n${failure}`;
+      if (!/(?:[\\|]|&&)\s*$/.test(start) && (await this.#parse(start)).tree) return `${start}\n${failure}`;
     }
     return failure;
   }

@@ -28,7 +28,10 @@ __ottla_run() {
 }
 __ottla_read() {
   if [ "\${__ottla_stdin-}" = stdin ]; then \${__ottla_none-} "$@" < <(${HOOK_PATH} input "$@") && :
-  else \${__ottla_none-} "$@" && :; fi
+  else
+    case "$*" in *' -'*[nN]*) ${HOOK_PATH} count "$@" ;; esac
+    \${__ottla_none-} "$@" && :
+  fi
   ${HOOK_PATH} read "$?" "$@" || return
 }
 cd() { ${HOOK_PATH} directory "$@"; builtin cd "$@" || return; }

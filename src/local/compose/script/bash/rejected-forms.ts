@@ -47,9 +47,14 @@ export const REJECTED_FORMS = {
     'write a pattern that cannot be empty',
   ],
   declaration: ['an array after another variable in one declaration', 'declare each array by itself'],
+  count: ['`read -n` that ends within a line that is not ASCII', `read the line, and cut it with \`\${line:0:3}\``],
   input: [
     'a second reader of one pipe or `<`, as in `| { head -1; cat; }`',
     'take the first lines with `read`, or give each command its own input',
+  ],
+  syntax: [
+    'a quote in a comment or here-document inside `$(…)`, or other nesting that its parser misreads',
+    'move the inner commands into a function',
   ],
   limit: ['a script beyond its limits', OUTSIDE],
 } as const satisfies Record<string, readonly [form: string, alternative: string]>;

@@ -62,16 +62,31 @@ const assignsMixedValue = (part: Part): boolean =>
   part.operation.word.parts.length > 1 &&
   part.operation.word.parts.some(({ type }) => type.endsWith('Quoted'));
 
-/** just-bash drops `$a"$b"` when it is empty. The check expands the word again, so that must run no command of the script. */
+const runsCommand = (node: Part): boolean =>
+  nodesIn(node).some(
+    (each) => each.type === 'SimpleCommand' && (nameOf(each) !== HOOK_PATH || textOf(each.args[0]) === 'run'),
+  );
+
+/** just-bash drops `$a"$b"` when it is empty. The check expands the word again, but for its commands. */
 function withEmptyCheck(node: Word): Word {
+  const parts = node.parts.flatMap((part) => (part.type === 'DoubleQuoted' ? part.parts : part));
   const mayBeDropped =
     node.parts.some(({ type }) => type.endsWith('Quoted')) &&
-    node.parts.some(({ type }) => type === 'ParameterExpansion') &&
-    ![...node.parts, ...inQuotes(node)].some((part) => textOf(part)) &&
-    quotedLists(node).length === 0 &&
-    nodesIn(node).every((each) => each.type !== 'SimpleCommand' || nameOf(each) === HOOK_PATH);
+    node.parts.some(
+      (part) => part.type === 'ParameterExpansion' || (part.type === 'CommandSubstitution' && runsCommand(part)),
+    ) &&
+    !parts.some((part) => textOf(part)) &&
+    quotedLists(node).length === 0;
   if (!mayBeDropped) return node;
-  return word(rejectedIfEmpty(node, rejection('fields', '$a"$b"')), ...node.parts);
+  const last = parts.findLast(runsCommand);
+  if (last === undefined) return word(rejectedIfEmpty(node, rejection('fields', '$a"$b"')), ...node.parts);
+  if (last.type !== 'CommandSubstitution' || nodesIn(node).some((each) => textOf(each) === 'calculate')) return node;
+  const others = quoted(...parts.filter((part) => !runsCommand(part)));
+  const checked = (part: Part): Part => {
+    if (part.type === 'DoubleQuoted') return { ...part, parts: part.parts.map(checked) };
+    return part === last ? outputOf(command(HOOK_PATH, 'edges', 'empty', quoted(part), others)) : part;
+  };
+  return word(...node.parts.map(checked));
 }
 
 function rejectedIfEmpty(operand: Word, rejecting: SimpleCommand): Part {
@@ -93,7 +108,7 @@ const isProbe = (part: Part): boolean =>
 
 /** just-bash does not split `a$b` at a blank that begins `$b`, nor `$a$b` at one that ends `$a`. A probe checks these values. */
 function withEdgeChecks(node: Word): Word {
-  const own = node.parts.filter((part) => !isProbe(part));
+  const own = node.parts.filter((part) => !isProbe(part) || nodesIn(part).some((each) => textOf(each) === 'empty'));
   const isSplit = (part: Part | undefined): boolean =>
     /^(?:ParameterExpansion|CommandSubstitution)$/.test(part?.type ?? '');
   const checked = (part: Part): Part => {
@@ -122,7 +137,8 @@ function withEdgeChecks(node: Word): Word {
 }
 
 /** Answers the probe `edges`. A text describes a rejected form. */
-export function checkEdges([edges = '', value = '']: readonly string[], separators = ' \t\n'): Result | string {
+export function checkEdges([edges = '', value = '', others]: readonly string[], separators = ' \t\n'): Result | string {
+  if (edges === 'empty') return value || others ? { code: 0, stdout: value } : describeForm('fields', '$(a)"$b"');
   const ends = [
     /start|blank/.test(edges) && value.at(0),
     (edges.includes('end') || value.endsWith('\n')) && value.at(-1),
