@@ -26,6 +26,7 @@ __ottla_run() {
   esac
   if declare -F -- "$1" >/dev/null; then \${__ottla_none-} "$@"; else ${HOOK_PATH} run "$@" || return; fi
 }
+__ottla_redirected() { \${__ottla_none-} "$@" || return; }
 __ottla_read() {
   if [ "\${__ottla_stdin-}" = stdin ]; then \${__ottla_none-} "$@" < <(${HOOK_PATH} input "$@") && :
   else

@@ -74,7 +74,7 @@ export class Rewriter {
     this.#textTools = textTools;
     this.#isUnknownVariable = isUnknownVariable;
     this.calculations = new Calculations(this.#template);
-    this.#inputIds = new InputIds(this.#template);
+    this.#inputIds = new InputIds(this.#template, textTools);
     this.#prelude = this.#linked(this.#template(PRELUDE));
   }
 

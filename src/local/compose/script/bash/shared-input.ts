@@ -37,9 +37,11 @@ const expands = (node: Node, name: RegExp): boolean =>
 
 export class InputIds {
   readonly #template: Template;
+  readonly #textTools: ReadonlySet<string>;
   #count = 0;
 
-  constructor(template: Template) {
+  constructor(template: Template, textTools: ReadonlySet<string>) {
+    this.#textTools = textTools;
     this.#template = template;
   }
 
@@ -71,6 +73,9 @@ export class InputIds {
       const own = !isNew ? id : name === HOOK_PATH || name === '__ottla_read' ? literal('') : NEW_ID;
       if (own === undefined || each.name === null || PLAIN_BUILTINS.includes(name)) return simple;
       const assignments = [assignment(INPUT_VARIABLE, own)];
+      // A program would take an empty file for no redirection, and read the outer input.
+      if (redirectsInput(each) && (name === HOOK_PATH || this.#textTools.has(name)))
+        Object.assign(simple, { name: literal('__ottla_redirected'), args: [each.name, ...simple.args] });
       if (name !== 'exec') return { ...simple, assignments: [...simple.assignments, ...assignments] };
       return isNew ? group([simple, { ...simple, name: null, assignments, redirections: [] }].map(statement)) : simple;
     };
