@@ -62,6 +62,15 @@ const assignsMixedValue = (part: Part): boolean =>
   part.operation.word.parts.length > 1 &&
   part.operation.word.parts.some(({ type }) => type.endsWith('Quoted'));
 
+/** In `${a:="b c"}`, the quotes do not keep bash from splitting the value. */
+function withSplitDefault(part: Part): Part {
+  if (part.type !== 'ParameterExpansion' || part.operation?.type !== 'AssignDefault') return part;
+  const parts = part.operation.word.parts.flatMap((each) =>
+    each.type === 'DoubleQuoted' ? each.parts : each.type === 'SingleQuoted' ? literal(each.value).parts : each,
+  );
+  return { ...part, operation: { ...part.operation, word: word(...parts) } };
+}
+
 const runsCommand = (node: Part): boolean =>
   nodesIn(node).some(
     (each) => each.type === 'SimpleCommand' && (nameOf(each) !== HOOK_PATH || textOf(each.args[0]) === 'run'),
@@ -191,7 +200,10 @@ export function repairWords(words: readonly Word[], source: string, isJoined = f
   return withoutBraces(words, source).map((each) => {
     if (!isJoined && joinsList(each)) return word(outputOf(rejection('lists', '[@]')));
     if (each.parts.some(assignsMixedValue)) return word(outputOf(rejection('fields', ':=')));
-    if (usesStatus || each.parts.length < 2) return each;
-    return (isJoined ? withLeadingBlank(each) : undefined) ?? withEdgeChecks(withEmptyCheck(each));
+    const checked =
+      usesStatus || each.parts.length < 2
+        ? each
+        : ((isJoined ? withLeadingBlank(each) : undefined) ?? withEdgeChecks(withEmptyCheck(each)));
+    return word(...checked.parts.map(withSplitDefault));
   });
 }
