@@ -20,7 +20,7 @@ import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude
 import { respelled } from './quotes.ts';
 import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
-import { routesIn, routeVariables } from './routes.ts';
+import { asSubstituted, routesIn, routeVariables } from './routes.ts';
 import { INPUT_VARIABLE } from './shared-input.ts';
 import type { Script } from './tree.ts';
 import { checkEdges } from './words.ts';
@@ -111,7 +111,7 @@ export class Interpreter {
       const words = name === HOOK ? args.slice(isProbe ? 0 : 1) : [name, ...args];
       const call = this.#callOf(words, context);
       if (isProbe && call.name === 'items') return execResultOf(await decodeItems(call.args, context));
-      return execResultOf(await (isProbe ? this.#answer(call, probe) : run(call)));
+      return execResultOf(isProbe ? await this.#answer(call, probe) : asSubstituted(await run(call), call.variables));
     };
     this.#bash = new Bash({
       fs: files,

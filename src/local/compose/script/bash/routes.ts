@@ -2,7 +2,7 @@
  * just-bash buffers all streams, and does not tell a program where they lead. So each command in a pipe or under a
  * redirection gets variables that say it. Functions and nested shells inherit them, as they would inherit descriptors.
  */
-import type { Route, Routes, Variables } from '../call.ts';
+import type { Result, Route, Routes, Variables } from '../call.ts';
 import { PLAIN_BUILTINS, PRIVATE_PREFIX } from './prelude.ts';
 import {
   type Assignment,
@@ -22,6 +22,8 @@ import {
 const STREAMS = ['stdin', 'stdout', 'stderr'] as const;
 /** Here the name of a stream means whatever route the caller has for it. */
 const INHERITED: Routes = { stdin: 'stdin', stdout: 'stdout', stderr: 'stderr' };
+/** Only the variables have this route. A program sees it as `pipe`. */
+const SUBSTITUTION = 'substitution' as Route;
 
 const variableOf = (stream: string): string => `${PRIVATE_PREFIX}_${stream}`;
 
@@ -31,8 +33,15 @@ export function routeVariables(routes: Routes): Variables {
 
 /** The commands of `find -exec` have no such variables. */
 export function routesIn(variables: ReadonlyMap<string, string>): Routes {
-  const routeOf = (stream: string): Route => (variables.get(variableOf(stream)) || 'pipe') as Route;
+  const routeOf = (stream: string): Route =>
+    (variables.get(variableOf(stream))?.replace(SUBSTITUTION, '') || 'pipe') as Route;
   return { stdin: routeOf('stdin'), stdout: routeOf('stdout'), stderr: routeOf('stderr') };
+}
+
+/** bash drops the NUL bytes in `$(…)`. */
+export function asSubstituted(result: Result, variables: ReadonlyMap<string, string>): Result {
+  if (variables.get(variableOf('stdout')) !== SUBSTITUTION || !result.stdout?.includes('\0')) return result;
+  return { ...result, stdout: Buffer.from(Buffer.from(result.stdout).filter((byte) => byte !== 0)) };
 }
 
 function redirected(routes: Routes, { fd, fdVariable, operator, target }: Redirection): Routes {
@@ -66,7 +75,7 @@ export function withRoutes(node: Node, outer = INHERITED): Node {
   const routes = 'redirections' in node ? node.redirections.reduce(redirected, start) : outer;
   switch (node.type) {
     case 'CommandSubstitution':
-      return below(node, { ...outer, stdout: 'pipe' });
+      return below(node, { ...outer, stdout: SUBSTITUTION });
     case 'ProcessSubstitution':
       return below(node, { ...outer, [node.direction === 'input' ? 'stdout' : 'stdin']: 'pipe' });
     case 'Pipeline':
