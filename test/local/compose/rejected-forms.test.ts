@@ -21,7 +21,7 @@ const EXAMPLES: Record<RejectedForm, string> = {
   bytes: 'echo aé | sed "s/x*/-/g"',
   fields: 'a=; printf %s $a"$a"',
   declaration: 'declare a=1 b=($(echo c))',
-  count: 'echo éab | read -n 2 a',
+  count: 'echo éab | IFS=: read -rn 2 a',
   input: 'seq 3 | { head -1; cat; }',
   syntax: `sh -c 'echo "$(echo "$(echo ")")")"'`,
   limit: 'seq 1000001',

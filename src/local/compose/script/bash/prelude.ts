@@ -30,7 +30,7 @@ __ottla_redirected() { \${__ottla_none-} "$@" || return; }
 __ottla_read() {
   if [ "\${__ottla_stdin-}" = stdin ]; then \${__ottla_none-} "$@" < <(${HOOK_PATH} input "$@") && :
   else
-    case "$*" in *' -'*[nN]*) ${HOOK_PATH} count "$@" ;; esac
+    case "$*" in *-[nN]* | *-[rse][nN]* | *-[rse][rse][nN]*) ${HOOK_PATH} count "$@" ;; esac
     \${__ottla_none-} "$@" && :
   fi
   ${HOOK_PATH} read "$?" "$@" || return
