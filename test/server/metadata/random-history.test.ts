@@ -197,8 +197,13 @@ class History {
   }
 }
 
-test.each(seedsOf(1, 8))('partitions stay valid, and a replay gives the same state, seed %d', (seed) => {
-  const history = new History(seed);
-  for (let i = 0; i < STEPS; i++) history.step();
-  history.finish();
-});
+const LAST_KNOWN_LEADER_IS_NO_REPLICA = 155259055;
+
+test.each([...seedsOf(1, 8), LAST_KNOWN_LEADER_IS_NO_REPLICA])(
+  'partitions stay valid, and a replay gives the same state, seed %d',
+  (seed) => {
+    const history = new History(seed);
+    for (let i = 0; i < STEPS; i++) history.step();
+    history.finish();
+  },
+);

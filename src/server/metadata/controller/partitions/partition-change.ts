@@ -202,7 +202,8 @@ function chooseLeader(
   if (isValid(partition.leader)) return { id: partition.leader, isUnclean: false };
   const online = next.replicas.find(isValid);
   if (online !== undefined) return { id: online, isUnclean: false };
-  const [lastKnown] = partition.lastKnownElr;
+  // A reassignment may have removed the last known leader, and its log with it.
+  const lastKnown = partition.lastKnownElr.find((id) => next.replicas.includes(id));
   const mayUseLastKnown = elrEnabled && next.isr.length === 0 && next.elr.length === 0;
   if (mayUseLastKnown && partition.lastKnownElr.length === 1 && lastKnown !== undefined && isAcceptable(lastKnown)) {
     return { id: lastKnown, isUnclean: true };
