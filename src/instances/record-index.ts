@@ -244,9 +244,9 @@ export function recordSummaries(env: NodeJS.ProcessEnv, checksFiles = false): re
 }
 
 /**
- * Runs a change of the records, and updates the index without a stat for each. That change hides those of other
- * processes in the same moment, so the directory is listed again, and the latest records are checked. Whoever replaces
- * an older record waits until all such moments are over, and then checks every file.
+ * Changes the records, and updates the index without a stat for each. The directory's time does not show a concurrent
+ * change by another process, so this lists the directory again and checks the latest records. A process that replaces
+ * an older record waits {@link MOMENT_MS} for concurrent changes to end, and then checks every file.
  * @param replaced the file that `change` writes, if any
  * @param savesIndex false when this process is about to make another change
  */
