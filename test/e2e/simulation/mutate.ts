@@ -1,18 +1,19 @@
 /**
- * `npm run mutate -- [--only TEXT] [--load NAME] [--seeds N] [--stop-after N] [--workers N]`: checks that the simulation
- * finds bugs. It builds a bundle of ottla with one mutation at a time, and prints after how many seeds the
- * simulation fails. A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation
- * is missed.
+ * `npm run mutate -- [--only TEXT,…] [--seconds N] [--from N] [--workers N]`: measures how soon the simulation finds bugs. It bundles
+ * ottla with one mutation at a time, and prints the CPU time until a fresh seed fails that passes without the mutation. `--seconds`
+ * limits that time. A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation is missed.
  */
 import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { getOrInsert } from '../../../src/common/base/get-or-insert.ts';
 import { MUTATIONS, type Mutation } from './mutations.ts';
+import { runPool, type SeedReport } from './pool.ts';
 
 const CACHE_DIRECTORY = 'node_modules/.cache/ottla';
-const DEFAULT_SEEDS = 3000;
+const LIMIT_MS = 1000 * Number(option('seconds') ?? 600);
 const BUNDLE: BuildOptions = {
   bundle: true,
   format: 'esm',
@@ -46,31 +47,51 @@ function report({ name }: Mutation, isFound: boolean, summary: string, failure: 
   return isFound;
 }
 
-async function simulationFinds(mutation: Mutation): Promise<boolean> {
+async function bundleSimulation(name: string, plugins: Plugin[]): Promise<string> {
   mkdirSync(CACHE_DIRECTORY, { recursive: true });
-  const outfile = `${CACHE_DIRECTORY}/mutant-${process.pid}.mjs`;
-  await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins: [mutated(mutation)] });
-  const seeds = option('seeds') ?? String(DEFAULT_SEEDS);
-  const options = [
-    '--seeds',
-    seeds,
-    '--stop-after',
-    option('stop-after') ?? '3',
-    '--workers',
-    option('workers') ?? '2',
-    ...(mutation.load === undefined ? [] : ['--load', mutation.load]),
-  ];
-  const { stdout, stderr } = spawnSync(process.execPath, [outfile, '--from', option('from') ?? '1', ...options], {
-    encoding: 'utf8',
-  });
-  rmSync(outfile);
-  const lines = stdout.split('\n');
-  const failure = lines.find((line) => line.startsWith('FAILED: ')) ?? '';
-  const summary = lines.find((line) => / seeds from /.test(line)) ?? '';
-  const failed = / seeds from \d+: (\d+) failed/.exec(summary)?.[1];
-  // When the bundle does not run at all, the simulation has not found the mutation.
-  if (failed === undefined) throw new Error(`"${mutation.name}" does not run: ${stderr}`);
-  return report(mutation, failed !== '0', summary, failure);
+  const outfile = `${CACHE_DIRECTORY}/${name}-${process.pid}.mjs`;
+  process.once('exit', () => rmSync(outfile, { force: true }));
+  await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins });
+  return outfile;
+}
+
+let original: Promise<string> | undefined;
+
+async function failsWithoutMutation({ seed }: SeedReport): Promise<boolean> {
+  original ??= bundleSimulation('original', []);
+  const { failed } = await runPool({ file: await original, args: [], workers: 1, seeds: [seed].values() });
+  for (const { failures } of failed) process.stdout.write(`fails without a mutation: ${failures[0]?.slice(0, 200)}\n`);
+  return failed.length > 0;
+}
+
+/** The CPU time that each mutation took; Infinity when it was missed. */
+const timesMs: number[] = [];
+
+async function simulationFinds(mutation: Mutation): Promise<boolean> {
+  const file = await bundleSimulation('mutant', [mutated(mutation)]);
+  const firstSeed = Number(option('from') ?? randomInt(1_000_000, 1_000_000_000));
+  let [nextSeed, usedMs, hasFailed] = [firstSeed, 0, false];
+  function* seeds(): Generator<number> {
+    for (hasFailed = false; !hasFailed && usedMs < LIMIT_MS; ) yield nextSeed++;
+  }
+  const onReport = ({ cpuMs, failures }: SeedReport): void => {
+    usedMs += cpuMs;
+    hasFailed ||= failures.length > 0;
+  };
+  let found: SeedReport | undefined;
+  while (found === undefined && usedMs < LIMIT_MS) {
+    const { failed } = await runPool({
+      file,
+      args: [],
+      workers: Number(option('workers') ?? 1),
+      seeds: seeds(),
+      onReport,
+    });
+    for (const failure of failed) if (found === undefined && !(await failsWithoutMutation(failure))) found = failure;
+  }
+  timesMs.push(found === undefined ? Number.POSITIVE_INFINITY : usedMs);
+  const summary = `${(usedMs / 1000).toFixed(1)} s of CPU time, ${nextSeed - firstSeed} seeds`;
+  return report(mutation, found !== undefined, summary, found?.failures[0]?.split('\n')[0] ?? '');
 }
 
 type Tests = NonNullable<Mutation['test']>;
@@ -120,10 +141,19 @@ async function testsFind(mutation: Mutation, tests: Tests): Promise<boolean> {
   return report(mutation, failed.length > 0, `${tests.file}: ${failed.length} failed`, failed.join('; '));
 }
 
+process.setMaxListeners(0);
+const texts = option('only')?.split(',') ?? [''];
 let missed = 0;
 for (const mutation of MUTATIONS) {
-  if (![mutation.name, mutation.file].some((text) => text.includes(option('only') ?? ''))) continue;
-  if (option('load') !== undefined && mutation.load !== option('load')) continue;
+  if (!texts.some((text) => mutation.name.includes(text) || mutation.file.includes(text))) continue;
   if (!(await (mutation.test === undefined ? simulationFinds(mutation) : testsFind(mutation, mutation.test)))) missed++;
+}
+if (timesMs.length > 0) {
+  const medianMs = timesMs.sort((a, b) => a - b)[timesMs.length >> 1] ?? 0;
+  const median = Number.isFinite(medianMs) ? `${(medianMs / 1000).toFixed(1)} s` : 'above that limit';
+  const foundCount = timesMs.filter(Number.isFinite).length;
+  process.stdout.write(
+    `The simulation found ${foundCount} of ${timesMs.length} mutations within ${LIMIT_MS / 1000} s of CPU time each. Median: ${median}\n`,
+  );
 }
 process.exitCode = missed > 0 ? 1 : 0;

@@ -259,7 +259,6 @@ export const MUTATIONS: readonly Mutation[] = [
     file: 'src/server/log/cleaning/batch-filter.ts',
     from: 'const isExpired = isReplicated && ',
     to: 'const isExpired = ',
-    test: { file: 'test/server/broker/partitions/replication/compaction.test.ts', name: 'present|they stay' },
   },
   {
     name: 'compaction drops the last sequence number of a producer',

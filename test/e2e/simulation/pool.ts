@@ -25,7 +25,7 @@ export interface PoolOptions {
   readonly args: readonly string[];
   readonly workers: number;
   readonly seeds: Iterator<number>;
-  readonly onReport: (report: SeedReport, done: number) => void;
+  readonly onReport?: (report: SeedReport, done: number) => void;
 }
 
 /** Runs seeds in several worker processes. Each worker runs one seed at a time. */
@@ -39,7 +39,7 @@ export function runPool(options: PoolOptions): Promise<PoolResult> {
     cpuMs += report.cpuMs;
     if (report.coverage !== undefined) coverage = sumOf(coverage, report.coverage);
     if (report.failures.length > 0) failed.push(report);
-    options.onReport(report, done);
+    options.onReport?.(report, done);
   };
   const runWorker = (): Promise<void> =>
     new Promise((ended, broke) => {
