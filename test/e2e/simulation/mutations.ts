@@ -1,6 +1,7 @@
 import { OPERATION_MUTATIONS } from '../../admin/operations/mutations.ts';
 import { IDLE_MUTATIONS } from './idle-mutations.ts';
 import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
+import { REVERTED_FIXES } from './reverted-fixes.ts';
 import type { Load } from './scenario.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts';
@@ -365,6 +366,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
   ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
   ...IDLE_MUTATIONS,
+  ...REVERTED_FIXES,
   ...REGISTRY_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'registry' })),
   ...OPERATION_MUTATIONS,
 ];

@@ -1,0 +1,294 @@
+import type { Mutation } from './mutations.ts';
+
+const LOG = 'src/server/log';
+const LOG_LOADER = `${LOG}/recovery/log-loader.ts`;
+const BROKER = 'src/server/broker';
+const LOST_MARKERS = `${BROKER}/transactions/lost-markers.ts`;
+
+/**
+ * Mutations that bring back fixed bugs of the log, Raft, the controller, replication and the coordinators, oldest first.
+ * A commit that fixed several bugs has one for each.
+ */
+export const REVERTED_FIXES: readonly Mutation[] = [
+  // 3f39fba8f
+  {
+    name: 'a broker continues after an I/O error on a state file',
+    file: `${BROKER}/node-components.ts`,
+    from: '{ ...context, fileSystem: logManager.fileSystem }',
+    to: 'context',
+  },
+  // 97804de18
+  {
+    name: 'a broker keeps a metadata log that its controllers have lost',
+    file: 'src/server/raft/replication/log-match.ts',
+    from: 'this.#isPending = !core.options.canBecomeVoter;',
+    to: 'this.#isPending = false;',
+  },
+  // 97804de18
+  {
+    name: 'a controller whose metadata log was removed knows no voters',
+    file: `${BROKER}/kraft/open-metadata-log.ts`,
+    from: '    bootstrap: dataDirs.bootstrap,\n',
+    to: '',
+  },
+  // 6e72c6565
+  {
+    name: "a transaction whose marker is lost is left to its producer's next marker",
+    file: `${BROKER}/node-components.ts`,
+    from: 'lostMarkers.get().find();',
+    to: ';',
+    load: 'transactions',
+  },
+  // 6e72c6565
+  {
+    name: 'transactions from before a start are served without a check of their markers',
+    file: `${LOG}/recovery/transaction-outcome-checker.ts`,
+    from: 'this.#initialEndOffset = core.logEndOffset;',
+    to: 'this.#initialEndOffset = 0;',
+    load: 'transactions',
+  },
+  // 6e72c6565
+  {
+    name: 'a coordinator lets a later marker commit offsets whose own marker is corrupt',
+    file: 'src/server/coordinator-common/runtime.ts',
+    from: 'skipCorruptRange: () => shard.skipCorruptRange(),',
+    to: 'skipCorruptRange: () => {},',
+    load: 'transactions',
+  },
+  // 6e72c6565
+  {
+    name: 'readers skip a lost segment below the recovery point',
+    file: `${BROKER}/partitions/replica-manager.ts`,
+    from: '    logManager.detectMissingRanges(log, this.#options.wasCompacted);\n',
+    to: '',
+  },
+  // 6e72c6565
+  {
+    name: 'after a crash, an index without its segment does not count as a loss',
+    file: LOG_LOADER,
+    from: 'if (!hadCleanShutdown && this.#wasBeingDeleted(firstOffset)) return;',
+    to: 'if (!hadCleanShutdown) return;',
+  },
+  // 6e72c6565
+  {
+    name: 'compaction turns lost records into an ordinary gap',
+    file: `${LOG}/cleaning/compaction.ts`,
+    from: 'const last = segment?.health.corruptRanges.at(-1);',
+    to: 'const last = undefined;',
+  },
+  // a04ab8db6
+  {
+    name: "a transaction whose marker is lost is taken for its producer's unfinished one",
+    file: LOST_MARKERS,
+    from: 'const mayBeEarlier = first?.isComplete === true && this.#hasLostTail(log);',
+    to: 'const mayBeEarlier = false;',
+    load: 'transactions',
+  },
+  // 25c5821bd
+  {
+    name: 'the leftovers of a compaction hide the loss of the compacted segment',
+    file: LOG_LOADER,
+    from: 'return isRenamed(LOG_SUFFIX) && (wasSwapping || !isRenamed(OFFSET_INDEX_SUFFIX));',
+    to: 'return this.#tempFiles.some((name) => name.startsWith(offsetFileName(baseOffset, LOG_SUFFIX)));',
+  },
+  // 1d03f7915
+  {
+    name: 'a broker fails when its outdated voters have missed the last election',
+    file: 'src/server/raft/replication/log-match.ts',
+    from: ' && !core.controlState.isReconfigurable;',
+    to: ';',
+  },
+  // ee09cf6e4
+  {
+    name: 'a lost marker is chosen by timestamps although the clock was set back',
+    file: LOST_MARKERS,
+    from: ' && !wasClockSetBack(history, log, open);',
+    to: ';',
+    load: 'transactions',
+  },
+  // 6893af36d
+  {
+    name: 'restored segments stay beside the compacted segment that replaced them',
+    file: LOG_LOADER,
+    from: 'findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0)',
+    to: '[]',
+  },
+  // 6893af36d
+  {
+    name: 'the gap after a restored segment that retention had deleted is treated as lost data',
+    file: LOG_LOADER,
+    from: '    this.#loadEpochs(names);\n',
+    to: '    this.#loadEpochs(names);\n    this.#formerStartOffset = 0;\n',
+  },
+  // 6893af36d
+  {
+    name: "without the cleaner's checkpoint, the gaps of a formerly compacted topic are treated as lost data",
+    file: `${LOG}/log-manager.ts`,
+    from: 'dataDir?.hasLostCleanerOffsets === true &&',
+    to: 'false &&',
+  },
+  // 6893af36d
+  {
+    name: 'lost records stay lost when their files are restored',
+    file: LOG_LOADER,
+    from: 'this.#options.corruptionRegistry?.entriesOf(this.#options) ?? [],',
+    to: '[],',
+  },
+  // 6893af36d
+  {
+    name: 'lost leader epochs are not rebuilt when the last segment is corrupt',
+    file: LOG_LOADER,
+    from: '(last.health.corruptRanges.length > 0 && latestEpoch >= 0)',
+    to: 'last.health.corruptRanges.length > 0',
+  },
+  // 6893af36d
+  {
+    name: 'retention and compaction apply to logs that the metadata does not know',
+    file: `${BROKER}/storage/open-logs.ts`,
+    from: 'return current?.id === topicId && current?.partitions[partition]?.replicas.includes(node.nodeId) === true;',
+    to: 'return true;',
+  },
+  // 381232203 fixed two places: the search for a deleted gap ignored the cleaner's offset, and early epochs were not rebuilt.
+  {
+    name: 'committed records before a compacted gap are moved to a stray directory',
+    file: LOG_LOADER,
+    from: `    this.#findDeletedGap(validatedStart);
+    const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
+    const producers = this.#newProducers(snapshots);
+    const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
+    const hadEpochs = this.#epochs.earliest !== undefined;`,
+    to: `    const options = this.#options;
+    this.#options = { ...options, cleanedOffset: 0 };
+    this.#findDeletedGap(validatedStart);
+    this.#options = options;
+    const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
+    const producers = this.#newProducers(snapshots);
+    const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
+    const hadEpochs = true;`,
+  },
+  // 794e07ae7
+  {
+    name: 'group sessions expire while the broker is paused',
+    file: 'src/server/coordinator-common/shard.ts',
+    from: '{ schedule: scheduleWhileAwake.bind(null, clock) }',
+    to: 'clock',
+  },
+  // f85cfb65c
+  {
+    name: 'a log without a topic id is set aside although its recovery point is lost',
+    file: `${LOG}/log-manager.ts`,
+    from: 'if (!directory.hasLostRecoveryPoints()) {',
+    to: 'if (true) {',
+  },
+  // d0e6d35c4
+  {
+    name: 'retention deletes new records without timestamps by the age of their segment',
+    file: `${LOG}/segments/log-segment.ts`,
+    from: 'maxTimestamp : this.lastModifiedMs;',
+    to: 'maxTimestamp : this.#createdMs;',
+  },
+  // 3700664e3; "compaction drops tombstones and markers that an absent replica needs" reverts its other half.
+  {
+    name: 'a new replica of a compacted log continues with another leader, and misses its tombstones',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: "    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) return false;\n",
+    to: '',
+  },
+  // 51154c448
+  {
+    name: 'a new replica is emptied before its next leader has responded',
+    file: `${BROKER}/partitions/replication/replica-fetcher.ts`,
+    from: 'this.#startOver(partition, state);',
+    to: 'try { partition.startOver(); partition.prepareFetch(); } catch (error) { this.#appendFailed(partition, state, error); }',
+  },
+  // 949ec4a45
+  {
+    name: 'a starting broker sends heartbeats with a stale epoch forever',
+    file: `${BROKER}/kraft/broker-lifecycle.ts`,
+    from: "error.errorName === 'STALE_BROKER_EPOCH' && !this.#isCaughtUp && !this.#wantsShutDown",
+    to: 'false',
+  },
+  // 47640e224; markers, which have a transaction version, reported a full disk before.
+  {
+    name: 'a broker with a full disk stays the coordinator',
+    file: `${BROKER}/partitions/replica-manager.ts`,
+    from: "error.errorName === 'KAFKA_STORAGE_ERROR')\n        this.diskErrors.report(",
+    to: "error.errorName === 'KAFKA_STORAGE_ERROR' && 'transactionVersion' in options)\n        this.diskErrors.report(",
+  },
+  // b9216731b fixed two places: only the candidates showed a change of the clock, and a bumped epoch proved nothing.
+  {
+    name: 'an interrupted commit is aborted after the clock was set back',
+    file: LOST_MARKERS,
+    from: `!wasClockSetBack(history, log, open);
+    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
+    const markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
+    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));`,
+    to: `!candidates.some(({ record }, i) => record.updateTimeMs < (candidates[i - 1]?.record.updateTimeMs ?? 0));
+    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
+    const markerMs = needsMarker ? previousMarkerMs(log, { ...open, producerEpoch: -1 }) : undefined;
+    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, { producerEpoch: Infinity }, markerMs));`,
+    load: 'transactions',
+  },
+  // 27030bcfc
+  {
+    name: 'a lost marker stays unknown because the clock was set back before its epoch',
+    file: LOST_MARKERS,
+    from: '!wasClockSetBack(history, log, open);',
+    to: `!candidates.some((past) => {
+      const times = history.transactions
+        .slice(0, history.transactions.indexOf(past) + 1)
+        .flatMap(({ record, completeTimeMs }) => [record.startTimeMs, record.updateTimeMs, completeTimeMs ?? record.updateTimeMs]);
+      return times.some((timeMs, i) => i >= times.length - 3 && timeMs < Math.max(...times.slice(0, i)));
+    });`,
+    load: 'transactions',
+  },
+  // 7d7dbefe4; disk errors were guarded against before.
+  {
+    name: "a producer's second batch overtakes its rejected first one",
+    file: `${BROKER}/listeners/rejected-sequences.ts`,
+    from: 'return errorInfo(errorCode).retriable || isTooLarge(errorCode);',
+    to: 'return errorCode === ErrorCode.KAFKA_STORAGE_ERROR;',
+  },
+  // 2200f6818
+  {
+    name: "a producer's second batch overtakes the halves of its oversized first one",
+    file: `${BROKER}/listeners/rejected-sequences.ts`,
+    from: '.retriable || isTooLarge(errorCode);',
+    to: '.retriable;',
+  },
+  // b0beecda5
+  {
+    name: "the cleaner's checkpoint stays above the end of a log that has lost records",
+    file: `${LOG}/log-appender.ts`,
+    from: '    this.#core.onRecordsReplaced?.(this.#core.logEndOffset);\n',
+    to: '',
+  },
+  // 2153fe923
+  {
+    name: "the cleaner's checkpoint stays above the log end after a truncation inside a batch",
+    file: `${LOG}/log-appender.ts`,
+    from: 'this.#core.onRecordsReplaced?.(this.#core.logEndOffset);',
+    to: 'if (!this.hasAppended) this.#core.onRecordsReplaced?.(this.#core.logEndOffset);\n    this.hasAppended = true;',
+  },
+  // 2153fe923
+  {
+    name: "a failed write of the cleaner's rewound checkpoint is not repeated",
+    file: `${LOG}/cleaning/log-cleaner.ts`,
+    from: '      this.#checkpoints.set(topicPartition, previous);\n',
+    to: '',
+  },
+  // 2153fe923
+  {
+    name: "a log gets the cleaner's checkpoint of its former data directory",
+    file: `${LOG}/log-manager.ts`,
+    from: 'manager.cleaner.loadCheckpoints([...initialOffsets.cleanerOffsets].filter(([name]) => logs.has(name)));',
+    to: ';',
+  },
+  // b0f06456a
+  {
+    name: 'the controller elects a last known leader that is no longer a replica',
+    file: 'src/server/metadata/controller/partitions/partition-change.ts',
+    from: 'partition.lastKnownElr.find((id) => next.replicas.includes(id));',
+    to: 'partition.lastKnownElr[0];',
+  },
+];
