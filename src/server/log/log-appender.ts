@@ -121,9 +121,18 @@ export class LogAppender {
         `Message batch size is ${plan.sizeBytes} bytes in append to partition ${this.#core.topicPartition}, which exceeds the maximum configured segment size of ${this.#core.config.segmentBytes}.`,
       );
     }
+    this.#core.assert(baseOffset >= this.#core.logEndOffset, 'an append overwrites no offset');
+    this.#core.assert(
+      this.#core.flusher.recoveryPoint <= this.#core.logEndOffset,
+      'new records do not count as synced',
+    );
+    this.#core.assert(
+      this.#core.producers.mapEndOffset === this.#core.logEndOffset,
+      'the producer state ends where the log ends',
+    );
     this.#core.ensureDirectory();
     // A log that has lost its end reuses offsets. Until now, the lost files could have been restored.
-    this.#core.onRecordsReplaced?.(this.#core.logEndOffset);
+    this.#core.markDirtyFrom(this.#core.logEndOffset);
     if (this.#core.segments.active.shouldRoll(this.#core.config, plan)) {
       // The earliest possible start: otherwise a gap from the leader's compaction would look like lost records.
       this.#core.rollAt(Math.min(baseOffset, plan.lastOffset - MAX_RELATIVE_OFFSET));

@@ -14,7 +14,7 @@ import type { ProducerStateManager } from './producers/producer-state.ts';
 import { CorruptionRegistry, type CorruptionReport } from './recovery/corruption-registry.ts';
 import { areEpochsConsistent, epochsInRecords } from './recovery/epoch-check.ts';
 import type { LoadedLog } from './recovery/log-loader.ts';
-import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
+import { INCOMPLETE_MARKER, LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
 import type { LogSegment } from './segments/log-segment.ts';
 import { SegmentList } from './segments/segment-list.ts';
 import { validationRules } from './validation-rules.ts';
@@ -49,6 +49,7 @@ export class LogCore {
   readonly deletedGapEnd: number;
   /** Compaction may have left gaps below this offset. */
   #cleanedOffset: number;
+  cleanerCheckpoint: number | undefined;
   logStartOffset: number;
   logEndOffset: number;
   highWatermark: number;
@@ -56,6 +57,8 @@ export class LogCore {
   /** True when the files have changed since the last clean shutdown. */
   isDirty: boolean;
   isClosed = false;
+  #isBroken = false;
+  #isIncomplete: boolean;
   /** True when a scan has encountered a transaction. Its producer may have expired. */
   hasSeenTransactions = false;
   readonly #hadUncleanShutdown: boolean;
@@ -67,7 +70,7 @@ export class LogCore {
   readonly onRecoveryPointLowered: (() => void) | undefined;
   readonly onRecordsDeleted: (() => void) | undefined;
   readonly syncRecoveryPoint: (() => void) | undefined;
-  readonly onRecordsReplaced: ((offset: number) => void) | undefined;
+  readonly #onCleanerCheckpointLowered: (() => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
   isChangeListenerArmed = true;
@@ -87,13 +90,15 @@ export class LogCore {
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
     this.onRecordsDeleted = options.onRecordsDeleted;
     this.syncRecoveryPoint = options.syncRecoveryPoint;
-    this.onRecordsReplaced = options.onRecordsReplaced;
+    this.#onCleanerCheckpointLowered = options.onCleanerCheckpointLowered;
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
     this.corruptionRegistry = options.corruptionRegistry ?? new CorruptionRegistry(environment);
     this.corruptionRegistry.remove(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
     this.deletedGapEnd = loaded.deletedGapEnd;
+    this.#isIncomplete = loaded.isIncomplete;
     this.#cleanedOffset = options.cleanedOffset ?? 0;
+    this.cleanerCheckpoint = options.cleanedOffset;
     const recorded = this.corruptionRegistry.entriesOf(this);
     for (const { entry, remaining } of loaded.restorations) {
       if (remaining === undefined) this.corruptionRegistry.remove(this, (other) => other === entry);
@@ -168,12 +173,19 @@ export class LogCore {
     this.corruptionRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
   }
 
-  /** Must be called when the cleaner replaces segments. Its offset then no longer tells a loss from compaction. */
+  /** Must be called when the cleaner passes over the log. Its offset then no longer tells a loss from compaction. */
   markCompacted(): void {
     this.#cleanedOffset = Infinity;
     this.corruptionRegistry.update(this, (it) => it.kind === 'missing' && it.isAboveCleanerOffset !== false, {
       isAboveCleanerOffset: false,
     });
+  }
+
+  /** Must be called before records are written at `offset`. The cleaner has not seen them, even if it has passed their offsets. */
+  markDirtyFrom(offset: number): void {
+    if ((this.cleanerCheckpoint ?? 0) <= offset) return;
+    this.cleanerCheckpoint = offset;
+    this.#onCleanerCheckpointLowered?.();
   }
 
   /** Starts the epoch of a new leader, whose records may reuse lost offsets. */
@@ -283,6 +295,22 @@ export class LogCore {
     this.flusher.flushInBackground(baseOffset);
   }
 
+  /** True while the file {@link INCOMPLETE_MARKER} exists. */
+  get isIncomplete(): boolean {
+    return this.#isIncomplete;
+  }
+
+  set isIncomplete(isIncomplete: boolean) {
+    if (isIncomplete === this.#isIncomplete) return;
+    this.ensureDirectory();
+    const { fileSystem } = this.environment;
+    const path = `${this.directory}/${INCOMPLETE_MARKER}`;
+    this.withStorageErrors('marking the log', () =>
+      isIncomplete ? fileSystem.writeFileAtomically(path, '') : fileSystem.remove(path),
+    );
+    this.#isIncomplete = isIncomplete;
+  }
+
   /** Uses the files in another directory from now on. */
   moveTo(directory: string): void {
     this.directory = directory;
@@ -314,9 +342,23 @@ export class LogCore {
     this.segments.removeLater(paths, this.config.fileDeleteDelayMs);
   }
 
+  /**
+   * Checks an invariant that only a bug in ottla can break. A broken one fails the data directory, as an I/O error does: nothing more is
+   * written or deleted there, and the next start recovers its logs from their records.
+   */
+  assert(holds: boolean, invariant: string): void {
+    if (holds) return;
+    const offsets = `log start ${this.logStartOffset}, high watermark ${this.highWatermark}, log end ${this.logEndOffset}`;
+    const cause = new Error(`ottla has a bug: ${this.topicPartition} breaks the invariant "${invariant}" (${offsets})`);
+    this.#isBroken = true;
+    this.environment.onBrokenInvariant?.(this.directory, cause);
+    throw new KafkaError('KAFKA_STORAGE_ERROR', cause.message, { cause });
+  }
+
   /** Runs an operation on the disk. Disk errors, and calls after the log was closed, become KAFKA_STORAGE_ERROR. */
   withStorageErrors<T>(action: string, run: () => T): T {
-    if (this.isClosed) throw new KafkaError('KAFKA_STORAGE_ERROR', `The log for ${this.topicPartition} is closed`);
+    if (this.isClosed || this.#isBroken)
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `The log for ${this.topicPartition} is closed`);
     return withStorageErrors(`${action} for ${this.topicPartition} in ${this.directory}`, run);
   }
 }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { PartitionMetadataFile } from './directories/partition-metadata.ts';
 import { runSyncSteps, type SyncCallback, type SyncStep } from './directories/sync-steps.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
@@ -98,6 +99,7 @@ export class LogFlusher {
       metadata.sync();
       this.markDirectoryDirty();
       this.#syncDirectory();
+      this.#environment.fileSystem.syncDirectory(dirname(this.#segments.directory));
       metadata.isSynced = true;
     } else if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
     for (const segment of this.#unflushedSegments()) segment.sync(isFinal || segment !== this.#segments.active);
@@ -131,7 +133,7 @@ export class LogFlusher {
     });
   }
 
-  /** Syncs `partition.metadata` and its name, unless that was done before. */
+  /** Syncs `partition.metadata`, its name and that of the log's directory, unless that was done before. */
   syncTopicIdInBackground(done: SyncCallback): void {
     if (!this.#needsTopicIdSync) {
       done(undefined);
@@ -142,6 +144,7 @@ export class LogFlusher {
     const steps: SyncStep[] = [
       (next) => this.#environment.filePool.syncInBackground(metadata.path, next),
       (next) => this.#syncDirectoryInBackground(next),
+      (next) => this.#environment.filePool.syncDirectoryInBackground(dirname(this.#segments.directory), next),
       (next) => {
         metadata.isSynced = true;
         this.#log.notifyChanged();

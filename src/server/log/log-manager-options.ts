@@ -1,4 +1,3 @@
-import type { SystemError } from '../../common/base/system/files/disk-error.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
 import type { PartitionLog } from './partition-log.ts';
@@ -59,11 +58,11 @@ export interface LogManagerOptions {
   readonly cleanerDedupeBufferBytes?: number;
 }
 
-/** A data directory whose disk has failed while the broker was running. */
+/** A data directory whose disk has failed while the broker was running, or with a log that breaks an invariant. */
 export interface FailedDirectory {
   readonly path: string;
   readonly directoryId: Uuid;
   readonly isFirst: boolean;
-  readonly error: SystemError;
+  readonly error: Error;
   readonly logs: readonly PartitionLog[];
 }

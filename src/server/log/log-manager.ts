@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { METADATA_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
-import { type SystemError, systemErrorOf } from '../../common/base/system/files/disk-error.ts';
+import { systemErrorOf } from '../../common/base/system/files/disk-error.ts';
 import { isPartitionDirectory } from '../../common/base/system/files/safe-removal.ts';
 import { partitionName } from '../../common/base/topic-partition.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
@@ -53,13 +53,7 @@ export class LogManager {
     try {
       for (const path of options.directories) directories.open(path);
       if (directories.metadataLogDir !== undefined) manager.corruptionRegistry.load(directories.metadataLogDir.path);
-      manager.cleaner.loadCheckpoints(
-        directories.online.flatMap((directory) => [...directory.initialOffsets.cleanerOffsets]),
-      );
       for (const directory of [...directories.online]) manager.#loadLogsOrTakeOffline(directory);
-      // A directory that had a log earlier may still list it.
-      for (const { initialOffsets, logs } of directories.online)
-        manager.cleaner.loadCheckpoints([...initialOffsets.cleanerOffsets].filter(([name]) => logs.has(name)));
       manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
       manager.#persistDataLoss();
       return manager;
@@ -92,7 +86,7 @@ export class LogManager {
       onCheckpoint: (log, isInBackground) => {
         this.#onLogChanged(log);
         const dataDir = this.#logs.get(log.topicPartition)?.dataDir;
-        if (isInBackground) dataDir?.checkpointCleanerOffsetsInBackground(this.cleaner.checkpointOf);
+        if (isInBackground) dataDir?.checkpointCleanerOffsetsInBackground();
         else this.#scheduleCheckpoint(dataDir);
       },
       syncRecoveryPoint: (log, done) => this.#logs.get(log.topicPartition)?.dataDir.checkpointRecoveryPoints(done),
@@ -120,7 +114,7 @@ export class LogManager {
     }
   }
 
-  #handleLogDirFailure(directory: DataDirectory, error: SystemError): void {
+  #handleLogDirFailure(directory: DataDirectory, error: Error): void {
     if (this.#isClosed) return;
     const { path, directoryId } = directory;
     const isMetadataLogDir = directory === this.#directories.metadataLogDir;
@@ -205,12 +199,6 @@ export class LogManager {
     const name = partitionName(topic, partition);
     const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
     const scheduleCheckpoint = (): void => this.#scheduleCheckpoint(this.#logs.get(name)?.dataDir ?? directory);
-    const checkpointNow = (): void => {
-      const existing = this.#logs.get(name);
-      if (existing === undefined) return;
-      this.#onLogChanged(existing.log);
-      existing.dataDir.checkpointAll(this.cleaner.checkpointOf);
-    };
     return PartitionLog.open({
       directory: `${directory.path}/${name}`,
       topic,
@@ -222,16 +210,23 @@ export class LogManager {
       recoveryPoint: directory.initialOffsets.recoveryPoints.get(name) ?? 0,
       logStartOffset: directory.initialOffsets.logStartOffsets.get(name) ?? 0,
       highWatermark: directory.initialOffsets.highWatermarks.get(name) ?? 0,
-      cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name) ?? 0,
+      cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name),
       onRecoveryPointLowered: scheduleCheckpoint,
       onRecordsDeleted: scheduleCheckpoint,
       syncRecoveryPoint: () => this.#logs.get(name)?.dataDir.checkpointRecoveryPoints(),
-      onRecordsReplaced: (offset) => this.cleaner.rewindCheckpoint(name, offset, checkpointNow),
+      onCleanerCheckpointLowered: () => this.#checkpointCleaner(name),
       environment: this.#environment,
       corruptionRegistry: this.corruptionRegistry,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
       verifyTransactions: this.#options.verifyTransactions,
     });
+  }
+
+  // This broker's cleaner survives a checkpoint that is too high, but Apache Kafka's would bring deleted keys back.
+  #checkpointCleaner(name: string): void {
+    const { log, dataDir } = this.#logs.get(name) ?? {};
+    if (log !== undefined) this.#onLogChanged(log);
+    this.#runLoggingErrors(`checkpoint of ${name}`, () => dataDir?.checkpointAll());
   }
 
   #register(dataDir: DataDirectory, log: PartitionLog): void {
@@ -260,7 +255,7 @@ export class LogManager {
       this.#pendingCheckpoints.delete(dataDir);
       if (this.#isClosed || dataDir.hasFailed) return;
       this.#persistDataLoss();
-      this.#runLoggingErrors(`checkpoint of ${dataDir.path}`, () => dataDir.checkpointAll(this.cleaner.checkpointOf));
+      this.#runLoggingErrors(`checkpoint of ${dataDir.path}`, () => dataDir.checkpointAll());
     });
   }
 
@@ -392,7 +387,7 @@ export class LogManager {
    */
   detectMissingRanges(log: PartitionLog, wasCompacted: (topic: string) => boolean): void {
     const dataDir = this.#logs.get(log.topicPartition)?.dataDir;
-    const cleanedOffset = this.cleaner.checkpointOf(log);
+    const cleanedOffset = log.cleanerCheckpoint;
     const isOffsetLost =
       cleanedOffset === undefined &&
       dataDir?.hasLostCleanerOffsets === true &&
@@ -402,7 +397,7 @@ export class LogManager {
     const gapEnd = log.detectMissingRanges(isOffsetLost ? log.logEndOffset : cleanedOffset);
     if (!isOffsetLost || gapEnd === 0) return;
     // The cleaner had come at least this far. The next start has a checkpoint file again, and maybe no config history.
-    this.cleaner.loadCheckpoints([[log.topicPartition, gapEnd]]);
+    log.cleanerCheckpoint = gapEnd;
     this.#onLogChanged(log);
     this.#scheduleCheckpoint(dataDir);
   }

@@ -68,6 +68,7 @@ export class LogTrimmer {
   #discardSealed(): void {
     const { segments, producers, flusher, logStartOffset } = this.#core;
     const count = segments.floorIndex(logStartOffset);
+    this.#core.assert(logStartOffset <= this.#core.highWatermark, 'the log starts at or below its high watermark');
     if (count > 0) {
       this.#core.generation++;
       this.#core.isDirty = true;
@@ -124,7 +125,6 @@ export class LogTrimmer {
     this.#core.onRewrite?.(offset);
     const hadNoProducers = this.#core.producers.isEmpty;
     this.#core.withStorageErrors('truncating', () => {
-      this.#core.onRecordsReplaced?.(offset);
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
       this.#core.deleteProducerSnapshots(removed);
       this.#core.logEndOffset = endOffset;
@@ -136,6 +136,9 @@ export class LogTrimmer {
     });
     // This also marks the replayed transactions as replicated.
     this.updateHighWatermark(this.#core.highWatermark);
+    const { logEndOffset, firstUnstableOffset = -1 } = this.#core;
+    this.#core.assert(logEndOffset <= offset, 'a truncation removes all records from its offset on');
+    this.#core.assert(firstUnstableOffset < logEndOffset, 'no transaction begins after the log end');
     return true;
   }
 
@@ -143,7 +146,6 @@ export class LogTrimmer {
   truncateFullyAndStartAt(offset: number, logStartOffset = offset): void {
     this.#core.ensureDirectory();
     this.#core.withStorageErrors('truncating', () => {
-      this.#core.onRecordsReplaced?.(offset);
       this.#core.segments.replaceAll(offset, this.#core.config, this.#core.config.fileDeleteDelayMs);
       this.#core.epochs.clear();
       this.#core.producers.truncateFullyAndStartAt(offset);
@@ -187,6 +189,7 @@ export class LogTrimmer {
     });
     if (count === 0) return 0;
     const nextStart = this.#core.segments.all[count]?.baseOffset ?? this.#core.logEndOffset;
+    this.#core.assert(nextStart <= this.#core.highWatermark, 'retention deletes only committed records');
     try {
       this.#deleteOldestSegments(count, nextStart);
     } catch (error) {

@@ -42,10 +42,13 @@ export function lookUpOffset(source: LookupSource, timestamp: number): Timestamp
       return NONE;
     case MAX_TIMESTAMP:
       return findMaxTimestamp(segments);
-    default: {
-      const segment = segments.find((candidate) => candidate.largestTimestamp >= timestamp);
-      return segment === undefined ? undefined : findByTimestamp(segment, timestamp, logStartOffset);
-    }
+    default:
+      // Kafka searches only the first of these segments, although compaction or DeleteRecords may have taken its late records.
+      for (const segment of segments) {
+        const found = segment.largestTimestamp >= timestamp && findByTimestamp(segment, timestamp, logStartOffset);
+        if (found) return found;
+      }
+      return undefined;
   }
 }
 

@@ -111,6 +111,8 @@ export interface EpochAndOffset {
 
 /** The objects that all logs share. */
 export interface LogEnvironment {
+  /** Called with a log's directory when one of its invariants is broken. */
+  readonly onBrokenInvariant?: (directory: string, error: Error) => void;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly random: Random;
@@ -136,8 +138,8 @@ export interface OpenLogOptions {
   readonly recoveryPoint?: number;
   /** The value in log-start-offset-checkpoint; default 0 (the first segment decides). */
   readonly logStartOffset?: number;
-  /** The value in cleaner-offset-checkpoint; default 0 (the log was never compacted). */
-  readonly cleanedOffset?: number;
+  /** The value in cleaner-offset-checkpoint; undefined when the log was never compacted. */
+  readonly cleanedOffset?: number | undefined;
   /** The value in replication-offset-checkpoint; default 0. */
   readonly highWatermark?: number;
   /** True when the data directory had a .kafka_cleanshutdown file. Then nothing is scanned. */
@@ -157,8 +159,8 @@ export interface OpenLogOptions {
   readonly onRecordsDeleted?: () => void;
   /** Writes the recovery point to the disk before it returns. */
   readonly syncRecoveryPoint?: () => void;
-  /** Called before each append, truncation and repair. From `offset` on, the log may then have records that are not compacted. */
-  readonly onRecordsReplaced?: (offset: number) => void;
+  /** Called before records are written below the cleaner's checkpoint, which has moved back. */
+  readonly onCleanerCheckpointLowered?: () => void;
   /** Records detected corruption and data loss. Default: an in-memory registry for this log alone. */
   readonly corruptionRegistry?: CorruptionRegistry;
   readonly environment: LogEnvironment;

@@ -9,7 +9,7 @@ import { removeLater, suffixedLogDirPath } from './directories/directory-removal
 import type { DirectoryRenames } from './directories/directory-renames.ts';
 import type { SyncCallback } from './directories/sync-steps.ts';
 import { LogAppender } from './log-appender.ts';
-import type { LogCore } from './log-core.ts';
+import { type LogCore, withStorageErrors } from './log-core.ts';
 import { CorruptRecordError, collectAbortedTransactions, emptyRead } from './log-reader.ts';
 import { LogTrimmer } from './log-trimmer.ts';
 import { LogCopy } from './moves/log-copy.ts';
@@ -115,6 +115,29 @@ export class PartitionLog {
     if (this.#core.config.cleanupPolicy.includes('compact')) return recoveryPoint;
     const missing = this.#core.segments.corruptions.find(({ kind }) => kind === 'missing');
     return Math.min(recoveryPoint, missing?.firstOffset ?? recoveryPoint);
+  }
+
+  /** The offset in cleaner-offset-checkpoint, from which the log is not compacted yet; undefined when it never was. */
+  get cleanerCheckpoint(): number | undefined {
+    return this.#core.cleanerCheckpoint;
+  }
+
+  set cleanerCheckpoint(offset: number) {
+    this.#core.cleanerCheckpoint = offset;
+  }
+
+  /** Set while a compacted replica is being copied from its leader. It outlasts a restart. */
+  get isIncomplete(): boolean {
+    return this.#core.isIncomplete;
+  }
+
+  set isIncomplete(isIncomplete: boolean) {
+    this.#core.isIncomplete = isIncomplete;
+  }
+
+  /** See {@link LogCore.assert}. */
+  assert(holds: boolean, invariant: string): void {
+    this.#core.assert(holds, invariant);
   }
 
   get sizeBytes(): number {
@@ -499,8 +522,8 @@ export class PartitionLog {
   /** Closes the files. With `isClean` it first syncs the log and writes the indexes and the producer snapshot. */
   close(isClean = true): void {
     if (this.#core.isClosed) return;
-    this.#core.withStorageErrors('closing', () => {
-      if (isClean) this.#core.writeState(this.recoveryPoint);
+    if (isClean) this.#core.withStorageErrors('closing', () => this.#core.writeState(this.recoveryPoint));
+    withStorageErrors(`closing ${this.directory}`, () => {
       for (const segment of this.#core.segments.all) segment.close();
     });
     this.#core.isClosed = true;

@@ -1,3 +1,5 @@
+import { tunable } from '../../common/base/simulation-hooks.ts';
+
 /** The timeouts and limits of the quorum and its log, with Kafka's names. */
 export interface RaftConfig {
   /** controller.quorum.election.timeout.ms */
@@ -46,6 +48,6 @@ export function raftConfigFrom(config: { number(name: string): number; boolean(n
     retentionMaxBytes: config.number('metadata.max.retention.bytes'),
     retentionMs: config.number('metadata.max.retention.ms'),
     fetchMaxWaitMs: 500,
-    cleaningIntervalMs: 60_000,
+    cleaningIntervalMs: tunable('metadataCleaningIntervalMs', 60_000),
   };
 }

@@ -79,7 +79,7 @@ function compacted(seed = 1) {
   it.append('a', 1);
   it.log().updateHighWatermark(2);
   it.log().roll();
-  expect(it.clock.runUntil(() => it.manager.cleaner.checkpointOf(it.log()) === 2, 60_000)).toBe(true);
+  expect(it.clock.runUntil(() => it.log().cleanerCheckpoint === 2, 60_000)).toBe(true);
   return it;
 }
 

@@ -286,7 +286,7 @@ describe('the cleaner', () => {
     await expect.poll(() => readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
     manager.close(1);
     const next = LogManager.open({ directories: [directory], configOf, environment });
-    expect(next.cleaner.checkpointOf(next.get('t', 0) ?? log)).toBe(5);
+    expect(next.get('t', 0)?.cleanerCheckpoint).toBe(5);
     next.close(2);
   });
 
@@ -547,7 +547,7 @@ describe('a key stays deleted at offsets that were compacted before', () => {
     lose(join(directory, 't-0'));
     const opened = open([directory]);
     // Until a record is written, the files may be restored, and their gaps need the offset.
-    expect([opened.log.logEndOffset, opened.manager.cleaner.checkpointOf(opened.log)]).toEqual([endOffset, 5]);
+    expect([opened.log.logEndOffset, opened.log.cleanerCheckpoint]).toEqual([endOffset, 5]);
     addAndDeleteKey(opened);
     const checkpoint = readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
     expect(remainsOfKey(opened)).toEqual([]);

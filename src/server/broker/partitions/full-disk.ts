@@ -5,8 +5,8 @@ import type { PickNodeContext } from '../config/node-context.ts';
 export interface FullDiskHandlerOptions extends PickNodeContext<'clock' | 'logger' | 'fileSystem'> {
   /** The data dirs without a failure. */
   directories(): Iterable<string>;
-  /** True when another broker could lead a partition that this one leads. */
-  canOthersLead(): boolean;
+  /** True when this broker shares an ISR with another unfenced broker. */
+  canOthersTakeOver(): boolean;
   /** Asks the controller to fence or unfence this broker. */
   fence(isFenced: boolean): void;
 }
@@ -17,7 +17,7 @@ const CHECK_INTERVAL_MS = 2000;
 const MIN_FREE_BYTES = 1024 * 1024;
 
 /**
- * Moves the leaderships to other brokers while the disk is full, so that clients can write. Kafka takes the data dir
+ * Leaves all ISRs and leaderships to other brokers while the disk is full, so that clients can write. Kafka takes the data dir
  * offline, and often the whole broker with it; ottla continues when there is free space again. Without other brokers it
  * keeps its leaderships, because its records can still be read.
  */
@@ -29,12 +29,12 @@ export class FullDiskHandler {
     this.#options = options;
   }
 
-  /** Called when the disk could not store records of a partition that this broker leads. */
+  /** Called when the disk could not store records. */
   onWriteError(error: unknown): void {
     if (this.#timer !== undefined || !isDiskFull(error)) return;
     // The broker keeps its partitions while another data dir has free space.
-    if (!this.#options.canOthersLead() || this.#hasFreeSpace()) return;
-    this.#options.logger.error('the disk is full: other brokers lead its partitions until there is free space');
+    if (!this.#options.canOthersTakeOver() || this.#hasFreeSpace()) return;
+    this.#options.logger.error('the disk is full: other brokers take over its partitions until there is free space');
     this.#options.fence(true);
     this.#checkLater();
   }

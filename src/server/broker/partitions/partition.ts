@@ -1,3 +1,4 @@
+import { attempt } from '../../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
@@ -15,7 +16,7 @@ import {
   type ReadResult,
   type TimestampAndOffset,
 } from '../../log/partition-log-types.ts';
-import { NO_LEADER, type PartitionRegistration } from '../../metadata/partition-registration.ts';
+import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
 import { IdleFetches } from './idle-fetches.ts';
 import type { ProducerRange } from './producer-history.ts';
@@ -36,6 +37,8 @@ export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnv
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
   onPartitionChanged(partition: Partition): void;
+  /** True from a start that found the log shorter than it was, until it is in sync again. */
+  hasLostRecords(partition: Partition): boolean;
   /** Called when a leader with followers has appended records with acks=0 or acks=1. */
   onEarlyAck(partition: Partition): void;
 }
@@ -76,8 +79,10 @@ export class Partition {
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
   #leadership: Leadership | undefined;
-  /** The leader from which a new replica has fetched, or NO_LEADER when that is unknown. Undefined once it has been in sync. */
-  #initialSourceId: number | undefined;
+  /** True from when the replica is new or has a gap, until it is in sync. */
+  #isCopying: boolean;
+  /** The leader that has sent all records of the log; undefined when that is unknown. */
+  #sourceId: number | undefined;
 
   constructor(
     environment: PartitionEnvironment,
@@ -99,7 +104,7 @@ export class Partition {
     // An empty log may have had consumers before a restart, but has sent them no record. Only other replicas may have.
     if (isEmpty && registration.replicas.length === 1) this.deliveries.completeFromOffset = 0;
     this.#registration = registration;
-    if (isEmpty || registration.addingReplicas.includes(environment.nodeId)) this.#initialSourceId = NO_LEADER;
+    this.#isCopying = isEmpty || log.isIncomplete || registration.addingReplicas.includes(environment.nodeId);
   }
 
   get registration(): PartitionRegistration {
@@ -159,42 +164,53 @@ export class Partition {
     if (this.#registration.replicas.some((id) => !registration.replicas.includes(id))) this.deliveries.replicaRemoved();
     this.#registration = registration;
     const { isr, elr, lastKnownElr } = registration;
-    if ([isr, elr, lastKnownElr].some((ids) => ids.includes(this.#environment.nodeId)))
-      this.#initialSourceId = undefined;
+    if (![isr, elr, lastKnownElr].some((ids) => ids.includes(this.#environment.nodeId))) return;
+    this.#isCopying = false;
+    // A mark that stays costs only another copy after a restart.
+    attempt(() => (this.log.isIncomplete = false));
   }
 
   /**
-   * False when this new, incomplete replica of a compacted log has records of another leader, and so must {@link startOver}. The current
-   * leader may have removed tombstones and markers before this replica existed, while the former one still had their records.
+   * False when this incomplete replica of a compacted log must {@link startOver}, because all its records must come from one leader.
+   * That leader may have removed tombstones and markers, whose records this log, or that of another leader, still has.
    */
   prepareFetch(): boolean {
     const { leader } = this.#registration;
-    if (this.#initialSourceId === undefined || this.#initialSourceId === leader) return true;
-    const { config, logStartOffset, logEndOffset } = this.log;
-    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) return false;
-    this.#initialSourceId = leader;
+    if (this.#sourceId === leader || !(this.#isCopying || this.#environment.hasLostRecords(this))) return true;
+    if (this.log.config.cleanupPolicy.includes('compact')) return false;
+    this.#sourceId = leader;
     return true;
   }
 
   /** Empties the log, unless the replica has become eligible to lead meanwhile. Throws KAFKA_STORAGE_ERROR. */
   startOver(): void {
     if (this.prepareFetch()) return;
-    this.#environment.logger.info(
-      `${this}: the new replica is incomplete, fetching it from the start from broker ${this.#registration.leader}`,
-    );
-    this.log.truncateFullyAndStartAt(this.log.logStartOffset);
+    const { log } = this;
+    const { leader } = this.#registration;
+    log.isIncomplete = true;
+    if (log.logEndOffset > log.logStartOffset) {
+      this.#environment.logger.info(
+        `${this}: the replica is incomplete, fetching it from the start from broker ${leader}`,
+      );
+      log.truncateFullyAndStartAt(log.logStartOffset);
+    }
+    this.#sourceId = leader;
     this.onOffsetsChanged();
   }
 
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
   // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR keeps its
   // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
+  // A compacted log with missing records starts over instead.
   #truncateAtCorruption(): void {
     const { leader, isr } = this.#registration;
     if (leader < 0 || isr.includes(this.#environment.nodeId)) return;
     const { corruptions, highWatermark } = this.log;
     const first = corruptions.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
-    if (first !== undefined) this.log.truncateTo(first.firstOffset);
+    if (first?.kind === 'missing' && this.log.config.cleanupPolicy.includes('compact')) {
+      this.#isCopying = true;
+      this.#sourceId = undefined;
+    } else if (first !== undefined) this.log.truncateTo(first.firstOffset);
   }
 
   alterIsr(update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void {

@@ -89,12 +89,13 @@ export class ReplicaManager {
       fileSystem: options.fileSystem,
       fence: options.fence,
       directories: () => options.logManager.directoryIds.keys(),
-      canOthersLead: () => this.#canOthersLead(),
+      canOthersTakeOver: () => this.#canOthersTakeOver(),
     });
     this.diskErrors = new DiskErrorLog(clock, logger, (error) => this.#fullDisk.onWriteError(error));
     this.purgatory = new Purgatory(clock, logger);
     this.expectedFollowers = new ExpectedFollowers(clock, this.purgatory);
     this.replication = options.replication;
+    this.replication.onWriteError = (error) => this.#fullDisk.onWriteError(error);
     this.replication.lostReplicas.onLeadershipUnblocked = ({ topicId, partition }) =>
       this.#applyCurrentMetadata(topicId, partition);
     this.#environment = {
@@ -111,6 +112,7 @@ export class ReplicaManager {
       alterIsr: ({ topicId, partition }, update, done) =>
         options.replication.alterPartitions.submit(topicId, partition, update, done),
       onPartitionChanged: (partition) => this.#onPartitionChanged(partition),
+      hasLostRecords: ({ log }) => options.logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined,
       onEarlyAck: (partition) => options.replication.dataLoss.recordEarlyAck(partition),
     };
   }
@@ -181,10 +183,11 @@ export class ReplicaManager {
     }
   }
 
-  #canOthersLead(): boolean {
+  #canOthersTakeOver(): boolean {
     const { nodeId, image } = this.#options;
-    for (const { isLeader, isr } of this.partitions()) {
-      if (isLeader && isr.some((id) => id !== nodeId && image.brokers.get(id)?.fenced === false)) return true;
+    for (const { isr } of this.partitions()) {
+      if (isr.includes(nodeId) && isr.some((id) => id !== nodeId && image.brokers.get(id)?.fenced === false))
+        return true;
     }
     return false;
   }

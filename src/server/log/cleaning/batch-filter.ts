@@ -6,15 +6,18 @@ import type { LastRecord } from '../producers/producer-state.ts';
 import type { CleanedTransactions } from './cleaned-transactions.ts';
 import type { OffsetMap } from './offset-map.ts';
 
+export interface ExpiryRules {
+  readonly nowMs: number;
+  /** Tombstones and markers from this offset on do not expire: another replica may have only the records before them. */
+  readonly replicatedOffset: number;
+}
+
 /** The rules that decide what compaction keeps. */
-export interface FilterRules {
+export interface FilterRules extends ExpiryRules {
   readonly offsets: OffsetMap;
   readonly transactions: CleanedTransactions;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
-  readonly nowMs: number;
   readonly deleteRetentionMs: number;
-  /** Tombstones and markers from this offset on do not expire: another replica may have only the records before them. */
-  readonly replicatedOffset: number;
   /**
    * The end of the compacted part. A batch that ends here is kept even when it is empty, so followers can fetch past it.
    * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
@@ -29,6 +32,12 @@ export interface FilterRules {
 
 const cursor = new RecordCursor();
 
+/** True when the tombstones or the marker of a batch may be removed. */
+export function isExpired(bytes: Buffer, at: number, { nowMs, replicatedOffset }: ExpiryRules): boolean {
+  const isReplicated = batch.lastOffset(bytes, at) < replicatedOffset;
+  return isReplicated && (batch.deleteHorizonMs(bytes, at) ?? Infinity) <= nowMs;
+}
+
 /**
  * Returns what compaction leaves of a batch: a copy of the same bytes, a smaller batch, an empty batch (61 bytes) with the
  * producer's last sequence, or nothing. Offsets do not change (Kafka's Cleaner and MemoryRecords.filterTo).
@@ -38,13 +47,11 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   const canDiscard = rules.transactions.onBatch(bytes, at);
   const isControl = batch.isControl(bytes, at);
   const deleteHorizonMs = batch.deleteHorizonMs(bytes, at);
-  const isReplicated = batch.lastOffset(bytes, at) < rules.replicatedOffset;
-  const isExpired = isReplicated && deleteHorizonMs !== undefined && deleteHorizonMs <= rules.nowMs;
   // A marker is kept for delete.retention.ms after the last record of its transaction is gone, like a tombstone.
-  const discards = isControl ? canDiscard && isExpired : canDiscard;
+  const discards = isControl ? canDiscard && isExpired(bytes, at, rules) : canDiscard;
   const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
   if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
-  const selection = selectRecords(bytes, at, rules, isControl, isExpired);
+  const selection = selectRecords(bytes, at, rules, isControl);
   if (selection.offsetDeltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
   const needsHorizon = deleteHorizonMs === undefined && (selection.hasTombstones || (canDiscard && isControl));
   if (selection.keepsAll && !needsHorizon) return copyOf(bytes, at);
@@ -74,14 +81,8 @@ interface Selection {
   readonly hasTombstones: boolean;
 }
 
-function selectRecords(
-  bytes: Buffer,
-  at: number,
-  rules: FilterRules,
-  isControl: boolean,
-  isExpired: boolean,
-): Selection {
-  const keepsTombstones = !isExpired || rules.hasCorruption;
+function selectRecords(bytes: Buffer, at: number, rules: FilterRules, isControl: boolean): Selection {
+  const keepsTombstones = !isExpired(bytes, at, rules) || rules.hasCorruption;
   const offsetDeltas = new Set<number>();
   let keepsAll = true;
   let hasTombstones = false;
@@ -96,12 +97,12 @@ function selectRecords(
   return { offsetDeltas, keepsAll, hasTombstones };
 }
 
-// True when the cursor's record is the newest of its key, and not an expired tombstone.
+// True when the cursor's record is the newest of its key, and not an expired tombstone whose older records this pass removes.
 function isNewest(offsets: OffsetMap, keepsTombstones: boolean): boolean {
   if (cursor.offset > offsets.latestOffset) return true;
   if (cursor.keyLength < 0) return false;
   const newest = offsets.get(cursor.buffer, cursor.keyStart, cursor.keyLength);
-  return cursor.offset >= newest && (cursor.valueLength >= 0 || keepsTombstones);
+  return cursor.offset >= newest && (cursor.valueLength >= 0 || keepsTombstones || cursor.offset !== newest);
 }
 
 function commonFields(bytes: Buffer, at: number) {

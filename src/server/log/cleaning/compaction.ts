@@ -1,3 +1,4 @@
+import { tunable } from '../../../common/base/simulation-hooks.ts';
 import type { LogConfig } from '../../../common/configs/topic-configs.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
@@ -9,7 +10,7 @@ import type { LogRepairer } from '../recovery/log-repairer.ts';
 import { markTailMissing } from '../recovery/segment-tail.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
-import { type FilterRules, filterBatch } from './batch-filter.ts';
+import { type ExpiryRules, type FilterRules, filterBatch, isExpired } from './batch-filter.ts';
 import { CleanedSegmentWriter, createCleanedSegment, discardUnusedSegment } from './cleaned-segment.ts';
 import { CleanedTransactions } from './cleaned-transactions.ts';
 import { OffsetMap } from './offset-map.ts';
@@ -32,8 +33,8 @@ export interface CleanableLog {
   isValid(): boolean;
   /** Checks the outcomes of some transactions from `offset` on. Returns the offset at which to continue. */
   verifyTransactionOutcomes(offset: number): number;
-  /** Completes a replacement that a disk error has interrupted. */
-  finishRenames(): void;
+  /** Must be called before a pass. Completes a replacement that a disk error has interrupted. */
+  beginPass(): void;
   replace(oldSegments: readonly LogSegment[], cleaned: LogSegment): void;
 }
 
@@ -53,9 +54,15 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.inDoubtRanges.length <= inDoubtRanges.length,
     verifyTransactionOutcomes: (offset) =>
-      repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
-    finishRenames: () => core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames()),
+      repairer.outcomeChecker.check(Math.max(offset, core.logStartOffset), bytesPerStep()),
+    beginPass: () => {
+      core.markCompacted();
+      // Startup deletes `.swap` files that it finds beside `.cleaned` ones.
+      core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames());
+    },
     replace: (oldSegments, cleaned) => {
+      const endOffset = oldSegments.at(-1)?.nextSegment?.baseOffset ?? Infinity;
+      core.assert(endOffset <= core.flusher.recoveryPoint, 'compaction replaces only sealed and synced segments');
       core.markCompacted();
       core.withStorageErrors('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
@@ -88,11 +95,16 @@ export interface DirtyRange {
 }
 
 /** A compaction reads about this many bytes between two pauses. */
-export const BYTES_PER_STEP = 256 * 1024;
+export const bytesPerStep = (): number => tunable('cleanerBytesPerStep', 256 * 1024);
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 const cursor = new RecordCursor();
 
-/** Finds the part of a log to compact. Everything before `checkpoint` is already compacted. */
+/** True when a segment has offsets from `offset` on. */
+function reaches({ nextSegment }: LogSegment, offset: number): boolean {
+  return (nextSegment?.baseOffset ?? Infinity) > offset;
+}
+
+/** Finds the part of a log to compact. Everything before `checkpoint` counts as compacted. */
 export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, nowMs: number): DirtyRange {
   const { segments, config, logStartOffset } = log;
   const firstUncleanableOffset = log.firstUncleanableOffset;
@@ -100,7 +112,7 @@ export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, no
   const firstDirtyOffset = isUsable ? checkpoint : logStartOffset;
   const tooYoung =
     config.minCompactionLagMs > 0
-      ? segments.find((s) => s.baseOffset >= firstDirtyOffset && s.largestTimestamp > nowMs - config.minCompactionLagMs)
+      ? segments.find((s) => reaches(s, firstDirtyOffset) && s.largestTimestamp > nowMs - config.minCompactionLagMs)
       : undefined;
   const endOffset = Math.max(
     firstDirtyOffset,
@@ -111,7 +123,7 @@ export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, no
   let isOverdue = false;
   for (const segment of segments) {
     if (segment.baseOffset >= endOffset) break;
-    if (segment.baseOffset < firstDirtyOffset) cleanBytes += segment.sizeBytes;
+    if (!reaches(segment, firstDirtyOffset) || endOffset === firstDirtyOffset) cleanBytes += segment.sizeBytes;
     else {
       dirtyBytes += segment.sizeBytes;
       isOverdue ||= nowMs - segment.largestTimestamp > config.maxCompactionLagMs;
@@ -125,7 +137,7 @@ export function dirtyRange(log: CleanableLog, checkpoint: number | undefined, no
 export function nextLagDeadlineMs({ segments, config }: CleanableLog, firstDirtyOffset: number, nowMs: number): number {
   let nextMs = Number.POSITIVE_INFINITY;
   for (const segment of segments.slice(0, -1)) {
-    if (segment.baseOffset < firstDirtyOffset) continue;
+    if (!reaches(segment, firstDirtyOffset)) continue;
     const oldEnoughMs = config.minCompactionLagMs > 0 ? segment.largestTimestamp + config.minCompactionLagMs : nowMs;
     const overdueMs = segment.largestTimestamp + config.maxCompactionLagMs + 1;
     for (const timeMs of [oldEnoughMs, overdueMs]) if (timeMs > nowMs) nextMs = Math.min(nextMs, timeMs);
@@ -154,8 +166,7 @@ export function* compact(
   elapsedMs = 0,
   replicatedOffset = Number.POSITIVE_INFINITY,
 ): Generator<CompactionPause, number | undefined, undefined> {
-  // Startup deletes `.swap` files that it finds beside `.cleaned` ones.
-  log.finishRenames();
+  log.beginPass();
   for (
     let offset = log.verifyTransactionOutcomes(0);
     offset < range.endOffset;
@@ -165,7 +176,8 @@ export function* compact(
     if (!log.isValid()) return undefined;
   }
   const offsets = new OffsetMap(maxMapBytes);
-  yield* buildOffsetMap(log, range, offsets);
+  const nowMs = log.environment.clock.nowMs() + elapsedMs;
+  yield* buildOffsetMap(log, range, { offsets, nowMs, replicatedOffset });
   if (!log.isValid()) return undefined;
   const endOffset = offsets.latestOffset + 1;
   // An earlier pass left no records here. The range counts as clean; otherwise it would be compacted again and again.
@@ -176,7 +188,7 @@ export function* compact(
     // A transaction can begin in one group and end in another.
     transactions: transactionsOf(log),
     lastRecords: log.lastRecords,
-    nowMs: log.environment.clock.nowMs() + elapsedMs,
+    nowMs,
     // New delete horizons are persisted, so they are based on the real time.
     deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
@@ -190,40 +202,46 @@ export function* compact(
   return endOffset;
 }
 
+/**
+ * Maps the keys of the dirty range, and those of the expired batches before it. Only a tombstone in the map is removed, and the same
+ * pass removes the older records of its key. So a wrong checkpoint cannot bring a key back.
+ */
 function* buildOffsetMap(
   log: CleanableLog,
   range: DirtyRange,
-  offsets: OffsetMap,
+  rules: ExpiryRules & Pick<FilterRules, 'offsets'>,
 ): Generator<CompactionPause, void, undefined> {
+  const { offsets } = rules;
   const transactions = transactionsOf(log);
   let bytes = 0;
-  for (const [i, segment] of log.segments.entries()) {
-    const nextBase = log.segments[i + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
-    if (nextBase <= range.firstDirtyOffset) continue;
-    if (segment.baseOffset >= range.endOffset || offsets.isFull) return;
-    const scanner = segment.findBatch(range.firstDirtyOffset, 'full');
-    if (scanner === undefined) continue;
-    do {
-      const { buffer, at } = scanner;
-      const lastOffset = batch.lastOffset(buffer, at);
-      if (lastOffset >= range.endOffset || offsets.isFull) return;
-      if (transactions.isCommittedData(buffer, at)) putKeys(buffer, at, range, offsets);
-      offsets.latestOffset = lastOffset;
-      bytes += scanner.sizeBytes;
-      if (bytes >= BYTES_PER_STEP) {
-        bytes = 0;
-        yield 'event-loop';
-        if (!log.isValid()) return;
+  for (const segment of log.segments) {
+    if (segment.baseOffset >= range.endOffset) return;
+    for (
+      const scanner = segment.scan(0, reaches(segment, range.firstDirtyOffset) ? 'full' : 'headers');
+      scanner.next();
+    ) {
+      const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
+      if (lastOffset >= range.endOffset || (offsets.isFull && offsets.latestOffset >= 0)) return;
+      const isDirty = lastOffset >= range.firstDirtyOffset;
+      // The other half of the map is for the dirty range, so that each pass makes progress.
+      if (isDirty || (!offsets.isHalfFull && isExpired(scanner.buffer, scanner.at, rules))) {
+        scanner.loadFullBatch();
+        if (transactions.isCommittedData(scanner.buffer, scanner.at)) putKeys(scanner.buffer, scanner.at, offsets);
       }
-    } while (scanner.next());
+      if (isDirty) offsets.latestOffset = lastOffset;
+      bytes += scanner.sizeBytes;
+      if (bytes < bytesPerStep()) continue;
+      bytes = 0;
+      yield 'event-loop';
+      if (!log.isValid()) return;
+    }
   }
 }
 
-function putKeys(buffer: Buffer, at: number, range: DirtyRange, offsets: OffsetMap): void {
+function putKeys(buffer: Buffer, at: number, offsets: OffsetMap): void {
   cursor.open(buffer, at);
   while (cursor.next()) {
-    if (cursor.keyLength < 0 || cursor.offset < range.firstDirtyOffset) continue;
-    offsets.put(cursor.buffer, cursor.keyStart, cursor.keyLength, cursor.offset);
+    if (cursor.keyLength >= 0) offsets.put(cursor.buffer, cursor.keyStart, cursor.keyLength, cursor.offset);
   }
   cursor.release();
 }
@@ -298,7 +316,7 @@ function* cleanGroup(
         const kept = filterBatch(scanner.buffer, scanner.at, rules);
         if (kept !== undefined) writer.add(kept);
         bytes += scanner.sizeBytes;
-        if (bytes < BYTES_PER_STEP) continue;
+        if (bytes < bytesPerStep()) continue;
         bytes = 0;
         yield 'event-loop';
         if (!log.isValid()) return false;

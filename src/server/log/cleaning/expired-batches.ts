@@ -1,7 +1,7 @@
 import * as batch from '../../../common/records/record-batch.ts';
 import { forEachRecord } from '../../../common/records/record-cursor.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
-import { BYTES_PER_STEP, type CleanableLog, type CompactionPause, transactionsOf } from './compaction.ts';
+import { bytesPerStep, type CleanableLog, type CompactionPause, transactionsOf } from './compaction.ts';
 
 export interface ExpiredBatch {
   readonly baseOffset: number;
@@ -32,7 +32,7 @@ export function* findLastExpiredBatch(
       if (isExpired && (batch.isControl(buffer, at) ? mayDiscard : hasTombstone(scanner)))
         last = { baseOffset, nextOffset };
       bytes += scanner.sizeBytes;
-      if (bytes < BYTES_PER_STEP) continue;
+      if (bytes < bytesPerStep()) continue;
       bytes = 0;
       yield 'event-loop';
       if (!log.isValid()) return undefined;

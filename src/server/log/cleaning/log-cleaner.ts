@@ -1,5 +1,6 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { tunable } from '../../../common/base/simulation-hooks.ts';
 import { systemErrorOf } from '../../../common/base/system/files/disk-error.ts';
 import type { SyncCallback } from '../directories/sync-steps.ts';
 import { DueLogQueue } from '../maintenance/due-log-queue.ts';
@@ -8,7 +9,7 @@ import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import {
   awaitCallback,
-  BYTES_PER_STEP,
+  bytesPerStep,
   type CompactionPause,
   compact,
   type DirtyRange,
@@ -69,8 +70,6 @@ interface Candidate {
 export class LogCleaner {
   otherReplicas: OtherReplicas = { replicatedOffset: () => Number.POSITIVE_INFINITY, confirm: () => true };
   readonly #options: LogCleanerOptions;
-  /** The first offset that is not compacted yet, by `topic-partition`. */
-  readonly #checkpoints = new Map<string, number>();
   /** The time until which a log is skipped, in monotonic ms. */
   readonly #skippedUntilMs = new Map<string, number>();
   readonly #due = new DueLogQueue<PartitionLog>();
@@ -89,14 +88,6 @@ export class LogCleaner {
     this.#options = options;
   }
 
-  /** Sets the checkpoints of earlier compactions, by `topic-partition`. */
-  loadCheckpoints(checkpoints: Iterable<readonly [string, number]>): void {
-    for (const [topicPartition, offset] of checkpoints) this.#checkpoints.set(topicPartition, offset);
-  }
-
-  /** The offset of a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
-  readonly checkpointOf = (log: PartitionLog): number | undefined => this.#checkpoints.get(log.topicPartition);
-
   /** Must be called when a log or its checkpoint has changed. Other logs are not checked until they are due. */
   onLogChanged(log: PartitionLog): void {
     this.#due.add(log);
@@ -108,23 +99,7 @@ export class LogCleaner {
       this.#pendingScans.set(log, endOffset);
   }
 
-  /** Makes a log dirty again from `offset` on, unless it is already. When `persist` throws, the next call tries again. */
-  rewindCheckpoint(topicPartition: string, offset: number, persist: () => void): void {
-    // A checkpoint of 0 would tell the next start that the log was never compacted. The first record replaces no other one.
-    const checkpoint = Math.max(1, offset);
-    const previous = this.#checkpoints.get(topicPartition) ?? 0;
-    if (previous <= checkpoint) return;
-    this.#checkpoints.set(topicPartition, checkpoint);
-    try {
-      persist();
-    } catch (error) {
-      this.#checkpoints.set(topicPartition, previous);
-      throw error;
-    }
-  }
-
   remove(log: PartitionLog): void {
-    this.#checkpoints.delete(log.topicPartition);
     this.#skippedUntilMs.delete(log.topicPartition);
     this.#due.remove(log);
     this.#pendingScans.delete(log);
@@ -158,7 +133,7 @@ export class LogCleaner {
 
   /** Compacts one log completely and without a pause, for a caller that needs it now. False when there was nothing to do. */
   cleanNow(log: PartitionLog): boolean {
-    const range = dirtyRange(log.cleanable(), this.#checkpoints.get(log.topicPartition), this.#nowMs);
+    const range = dirtyRange(log.cleanable(), log.cleanerCheckpoint, this.#nowMs);
     if (range.endOffset <= range.firstDirtyOffset) return false;
     const steps = this.#compact({ log, range }, false);
     while (steps.next().done !== true);
@@ -183,7 +158,7 @@ export class LogCleaner {
     const cleanable = log.cleanable();
     const lagMs = log.config.minCompactionLagMs;
     const tooYoung = lagMs > 0 ? firstOffsetSince(cleanable, this.#nowMs + agedMs - lagMs + 1) : Infinity;
-    const checkpoint = (): number => this.#checkpoints.get(log.topicPartition) ?? 0;
+    const checkpoint = (): number => log.cleanerCheckpoint ?? 0;
     const endOffset = Math.min(cleanable.firstUncleanableOffset, Math.max(tooYoung, checkpoint()));
     // A pass ends early when its keys fill the buffer.
     for (let firstDirtyOffset = log.logStartOffset; firstDirtyOffset < endOffset; firstDirtyOffset = checkpoint()) {
@@ -222,7 +197,7 @@ export class LogCleaner {
     this.#pendingScans.delete(log);
     if (log.isClosed) return;
     const cleanable = log.cleanable();
-    const expired = yield* findLastExpiredBatch(cleanable, this.checkpointOf(log) ?? 0, endOffset);
+    const expired = yield* findLastExpiredBatch(cleanable, log.cleanerCheckpoint ?? 0, endOffset);
     if (!cleanable.isValid()) this.scanForExpired(log, endOffset);
     if (expired === undefined) return;
     this.#lastExpired.set(log, expired);
@@ -262,7 +237,7 @@ export class LogCleaner {
     }
     try {
       const cleanable = log.cleanable();
-      const range = dirtyRange(cleanable, this.#checkpoints.get(log.topicPartition), nowMs);
+      const range = dirtyRange(cleanable, log.cleanerCheckpoint, nowMs);
       const expiredOffset = this.#removableOffset(log, range);
       const isDirty = range.dirtyRatio > log.config.minCleanableDirtyRatio || range.isOverdue;
       const firstDirtyOffset = Math.min(range.firstDirtyOffset, expiredOffset ?? range.firstDirtyOffset);
@@ -306,14 +281,14 @@ export class LogCleaner {
     waitsForDisk: boolean,
     elapsedMs = 0,
   ): Generator<CompactionPause, void, undefined> {
-    const checkpoint = this.#checkpoints.get(log.topicPartition);
+    const checkpoint = log.cleanerCheckpoint;
     const before = log.cleanable();
     yield* this.#moveRecoveryPoint(log, waitsForDisk);
     const cleanable = log.cleanable();
     // A repair or a truncation during that wait has made the range wrong. The next round finds the new one.
-    if (!before.isValid() || this.#checkpoints.get(log.topicPartition) !== checkpoint) return;
+    if (!before.isValid() || log.cleanerCheckpoint !== checkpoint) return;
     if (range.endOffset > cleanable.firstUncleanableOffset) return;
-    const maxMapBytes = this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES;
+    const maxMapBytes = tunable('cleanerMapBytes', this.#options.dedupeBufferBytes ?? DEFAULT_DEDUPE_BUFFER_BYTES);
     const replicatedOffset = this.otherReplicas.replicatedOffset(log);
     // A replica that is added during the pass may fetch records whose tombstones the pass would remove.
     const isValid = () => cleanable.isValid() && this.otherReplicas.replicatedOffset(log) >= replicatedOffset;
@@ -328,7 +303,10 @@ export class LogCleaner {
     // Nothing was compacted, and an immediate second attempt would have the same result.
     if (cleanedUpTo === undefined || cleanedUpTo <= range.firstDirtyOffset) this.#skip(log.topicPartition);
     if (cleanedUpTo === undefined) return;
-    this.#checkpoints.set(log.topicPartition, cleanedUpTo);
+    // A power failure must not keep the checkpoint and undo the renames.
+    yield* this.#flush(log, 0, waitsForDisk);
+    if (!cleanable.isValid()) return;
+    log.cleanerCheckpoint = cleanedUpTo;
     this.#options.onCheckpoint(log, waitsForDisk);
     const expiredEnd = this.#lastExpired.get(log)?.nextOffset ?? 0;
     // A batch can be gone after a truncation, so the requested range counts.
@@ -342,10 +320,7 @@ export class LogCleaner {
   // leader epochs must be synced too, because the remaining records will not show where an epoch began.
   *#moveRecoveryPoint(log: PartitionLog, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
     const endOffset = log.segmentBaseOffsets.at(-1) ?? 0;
-    if (log.recoveryPoint < endOffset) {
-      if (waitsForDisk) yield* awaitCallback((done) => log.flushInBackground(done, endOffset));
-      else log.flush();
-    }
+    if (log.recoveryPoint < endOffset) yield* this.#flush(log, endOffset, waitsForDisk);
     if (waitsForDisk) {
       yield* awaitCallback((done) => this.#options.syncRecoveryPoint(log, done));
       yield* awaitCallback((done) => log.enableEpochFsync(done));
@@ -353,6 +328,12 @@ export class LogCleaner {
       this.#options.syncRecoveryPoint(log);
       log.enableEpochFsync();
     }
+  }
+
+  /** Syncs the log's directory, and the records before `endOffset`. */
+  *#flush(log: PartitionLog, endOffset: number, waitsForDisk: boolean): Generator<CompactionPause, void, undefined> {
+    if (waitsForDisk) yield* awaitCallback((done) => log.flushInBackground(done, endOffset));
+    else log.flush();
   }
 
   #skip(topicPartition: string, forMs = this.#options.backoffMs ?? DEFAULT_BACKOFF_MS): void {
@@ -364,7 +345,7 @@ export class LogCleaner {
     this.#inProgress = { log, steps };
     const end = clock.monotonicMs() + SLICE_MS;
     const pauseMs = Math.round(
-      (BYTES_PER_STEP * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
+      (bytesPerStep() * 1000) / Math.max(1, this.#options.bytesPerSecond?.() ?? Number.MAX_VALUE),
     );
     try {
       for (;;) {

@@ -17,6 +17,10 @@ export class OffsetMap {
     return this.#bytes >= this.#maxBytes;
   }
 
+  get isHalfFull(): boolean {
+    return this.#bytes >= this.#maxBytes / 2;
+  }
+
   put(buffer: Buffer, start: number, length: number, offset: number): void {
     const key = buffer.toString('latin1', start, start + length);
     if (!this.#offsets.has(key)) this.#bytes += length + ENTRY_OVERHEAD_BYTES;

@@ -30,7 +30,7 @@ export class DataDirectories {
   readonly renames: DirectoryRenames;
   /** The unmonitored file system, for probes that are expected to fail. */
   readonly #disk: FileSystem;
-  readonly #onFailed: (directory: DataDirectory, error: SystemError) => void;
+  readonly #onFailed: (directory: DataDirectory, error: Error) => void;
   readonly #online: DataDirectory[] = [];
   readonly #offline: Set<string>;
   readonly #recentlyProbed = new Set<DataDirectory>();
@@ -41,11 +41,12 @@ export class DataDirectories {
   /** @param onFailed called asynchronously when a disk has failed; it must call {@link takeOffline} */
   constructor(
     { environment, offlineDirectories = [], isFirstForMetadataOnly = false }: DirectoriesOptions,
-    onFailed: (directory: DataDirectory, error: SystemError) => void,
+    onFailed: (directory: DataDirectory, error: Error) => void,
   ) {
     const fileSystem = watchedFileSystem(environment.fileSystem, (...args) => this.#onDiskError(...args));
     const filePool = new FilePool(fileSystem, environment.filePool);
-    this.environment = { ...environment, fileSystem, filePool };
+    const onBrokenInvariant = (path: string, error: Error): void => this.#fail(this.#directoryOf(path), error);
+    this.environment = { ...environment, fileSystem, filePool, onBrokenInvariant };
     this.renames = new DirectoryRenames(this.environment);
     this.#disk = environment.fileSystem;
     this.#offline = new Set(offlineDirectories);
@@ -135,14 +136,18 @@ export class DataDirectories {
     const { clock } = this.environment;
     const directory = this.#directoryOf(path);
     if (directory === undefined || directory.hasFailed) return;
-    if (isFatal) {
-      directory.hasFailed = true;
-      clock.schedule(0, () => this.#onFailed(directory, error));
-    } else if (!this.#recentlyProbed.has(directory)) {
+    if (isFatal) this.#fail(directory, error);
+    else if (!this.#recentlyProbed.has(directory)) {
       this.#recentlyProbed.add(directory);
       clock.schedule(PROBE_INTERVAL_MS, () => this.#recentlyProbed.delete(directory), true);
       clock.schedule(0, () => this.#probeDisk(directory, path, error));
     }
+  }
+
+  #fail(directory: DataDirectory | undefined, error: Error): void {
+    if (directory === undefined || directory.hasFailed) return;
+    directory.hasFailed = true;
+    this.environment.clock.schedule(0, () => this.#onFailed(directory, error));
   }
 
   #directoryOf(path: string): DataDirectory | undefined {

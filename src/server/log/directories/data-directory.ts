@@ -37,6 +37,7 @@ export interface CheckpointedOffsets {
 
 const recoveryPointOf: OffsetOf = (log) => log.recoveryPoint;
 const highWatermarkOf: OffsetOf = (log) => log.highWatermark;
+const cleanerCheckpointOf: OffsetOf = (log) => log.cleanerCheckpoint;
 const advancedLogStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
   logStartOffset > (segmentBaseOffsets[0] ?? 0) ? logStartOffset : undefined;
 
@@ -84,6 +85,7 @@ export class DataDirectory {
       this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
       // A crash during log loading must count as an unclean shutdown.
       fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
+      if (this.hadCleanShutdown) fileSystem.syncDirectory(path);
       this.initialOffsets = {
         recoveryPoints: readOffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, logger),
         logStartOffsets: readOffsetCheckpoint(fileSystem, `${path}/${LOG_START_OFFSET_CHECKPOINT}`, logger),
@@ -215,8 +217,8 @@ export class DataDirectory {
     runSyncSteps(steps, () => this.isClosed, this.#logCheckpointError);
   }
 
-  checkpointCleanerOffsetsInBackground(cleanedOffsetOf: OffsetOf): void {
-    if (!this.hasFailed) this.#cleanerOffsets.writeInBackground(cleanedOffsetOf, this.#logCheckpointError);
+  checkpointCleanerOffsetsInBackground(): void {
+    if (!this.hasFailed) this.#cleanerOffsets.writeInBackground(cleanerCheckpointOf, this.#logCheckpointError);
   }
 
   readonly #logCheckpointError: SyncCallback = (error) => {
@@ -245,10 +247,10 @@ export class DataDirectory {
     this.#highWatermarks.write(highWatermarkOf, '', true);
   }
 
-  checkpointAll(cleanedOffsetOf: OffsetOf): void {
+  checkpointAll(): void {
     this.checkpointOffsets();
     this.checkpointHighWatermarks();
-    this.#cleanerOffsets.write(cleanedOffsetOf);
+    this.#cleanerOffsets.write(cleanerCheckpointOf);
   }
 
   /**

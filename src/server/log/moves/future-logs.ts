@@ -119,7 +119,7 @@ export class FutureLogs {
    * renamed first, so a crash never leaves two logs of one partition. Throws I/O errors.
    */
   complete(log: PartitionLog): boolean {
-    const { directories, cleaner, onMoved } = this.#options;
+    const { directories, onMoved } = this.#options;
     const { environment } = directories;
     const { fileSystem } = environment;
     const { topicPartition, directory: sourceDir } = log;
@@ -135,7 +135,7 @@ export class FutureLogs {
     target.add(log);
     try {
       // Recovery needs the log's offsets in the target's checkpoints: without them, deleted records would come back.
-      target.checkpointAll(cleaner.checkpointOf);
+      target.checkpointAll();
       fileSystem.syncDirectory(target.path);
       fileSystem.rename(sourceDir, deletePath);
       fileSystem.syncDirectory(source.path);

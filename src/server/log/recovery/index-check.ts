@@ -62,7 +62,9 @@ export function isTransactionIndexValid(segment: LogSegment, segments: readonly 
   return transactionIndex.entries.every(({ producerId, firstOffset, lastOffset, lastStableOffset }) => {
     if (firstOffset >= lastOffset || lastStableOffset > lastOffset + 1) return false;
     const marker = batchOf(segment, lastOffset);
-    if (marker !== undefined && !(marker.isControl && marker.producerId === producerId)) return false;
+    // Without its marker, an entry would also hide the producer's next transaction.
+    const isMarked = marker?.isControl === true && marker.producerId === producerId;
+    if (!isMarked && segment.health.corruptRangeAtOffset(lastOffset) === undefined) return false;
     const floorSegment = segments.findLast(({ baseOffset }) => baseOffset <= firstOffset);
     const first = floorSegment === undefined ? undefined : batchOf(floorSegment, firstOffset);
     return first === undefined || (first.producerId === producerId && first.baseOffset === firstOffset);

@@ -9,22 +9,29 @@ import type { OpenLogOptions } from '../partition-log-types.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import { readLastHeader } from './segment-tail.ts';
 
-/** The segments that the cleaner has merged into an earlier one, which therefore reaches into their offsets. */
+/** The segments that an earlier one reaches into, because the cleaner has merged them into it, or it has grown again after a truncation. */
 export function findMergedSegments(segments: readonly LogSegment[], cleanedOffset: number): LogSegment[] {
   const merged = new Set<LogSegment>();
   for (const segment of segments) {
-    const nextOffset = segment.nextSegment?.baseOffset ?? cleanedOffset;
-    if (nextOffset >= cleanedOffset || merged.has(segment)) continue;
+    const nextOffset = segment.nextSegment?.baseOffset;
+    if (nextOffset === undefined || merged.has(segment)) continue;
     const last = readLastHeader(segment, segment.sizeBytes);
-    if (typeof last === 'string' || last.lastOffset < nextOffset || last.lastOffset >= cleanedOffset) continue;
+    if (typeof last === 'string' || last.lastOffset < nextOffset) continue;
     const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
-    // The CRC does not cover the offsets of a batch, so an index or a copy of that batch must confirm them.
+    // The CRC does not cover the offsets of a batch, so an index, a copy or the batch before it must confirm them.
     const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
     const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));
     const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
-    if (!isIndexed && !isCopied) continue;
-    for (const other of covered) if (other.nextSegment !== undefined) merged.add(other);
+    if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
+    for (const other of covered) {
+      const own = readLastHeader(other, other.sizeBytes);
+      const isOlder =
+        typeof own === 'string'
+          ? other.sizeBytes === 0
+          : (own.leaderEpoch - last.leaderEpoch || own.lastOffset - last.lastOffset) <= 0;
+      if (isOlder || (last.lastOffset < cleanedOffset && other.nextSegment !== undefined)) merged.add(other);
+    }
   }
   return [...merged];
 }

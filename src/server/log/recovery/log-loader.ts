@@ -9,6 +9,7 @@ import { ProducerStateManager } from '../producers/producer-state.ts';
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
+  INCOMPLETE_MARKER,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
@@ -34,7 +35,7 @@ import {
 } from './leftover-segments.ts';
 import { appearsCompacted } from './missing-ranges.ts';
 import { findRestorations, type Restoration } from './restored-records.ts';
-import { hasPreallocatedTail, markCorruptFrom, markTailMissing } from './segment-tail.ts';
+import { hasPreallocatedTail, markShiftedBatch, markTailMissing } from './segment-tail.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
@@ -58,6 +59,7 @@ export interface LoadedLog {
    * epochs start there, which shows the next start that the gap is no loss.
    */
   readonly deletedGapEnd: number;
+  readonly isIncomplete: boolean;
 }
 
 /**
@@ -106,7 +108,10 @@ export class LogLoader {
     this.#loadEpochs(names);
     if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(this.#environment.filePool, true);
     this.#loadSegments(names);
-    this.#setAside(findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0), 'compaction has replaced');
+    this.#setAside(
+      findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0),
+      'compaction or a truncation has replaced',
+    );
     this.#restorations = findRestorations(
       this.#options.corruptionRegistry?.entriesOf(this.#options) ?? [],
       this.#segments,
@@ -124,7 +129,7 @@ export class LogLoader {
     const epochStartOffset = Math.max(logStartOffset, this.#deletedGapEnd);
     const source = { segments: this.#segments, logStartOffset: epochStartOffset, logEndOffset };
     // Recovery finds only the epochs of unflushed segments. The next start would take the first of them for the log start.
-    const lacksEarlyEpochs = !hadEpochs && (this.#epochs.earliest?.startOffset ?? 0) > epochStartOffset;
+    const lacksEarlyEpochs = !hadEpochs && (this.#epochs.earliest?.startOffset ?? logEndOffset) > epochStartOffset;
     if (this.#hasRestoredHead || lacksEarlyEpochs) this.#epochs.replace(epochsInRecords(source));
     else this.#correctEpochs(source);
     this.#epochs.truncateFromStart(epochStartOffset);
@@ -139,6 +144,7 @@ export class LogLoader {
       corruptionReports: this.#corruptionReports,
       restorations: this.#restorations,
       deletedGapEnd: this.#deletedGapEnd,
+      isIncomplete: names.includes(INCOMPLETE_MARKER),
       recoveryPoint: this.#options.hadCleanShutdown
         ? logEndOffset
         : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
@@ -159,6 +165,7 @@ export class LogLoader {
       corruptionReports: [],
       restorations: [],
       deletedGapEnd: 0,
+      isIncomplete: false,
     };
   }
 
@@ -280,8 +287,7 @@ export class LogLoader {
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
     const { latestEpoch = -1 } = this.#epochs;
-    // Without any entry, the next leader's epoch would become the first, and the log would seem to start there.
-    if (last === undefined || (last.health.corruptRanges.length > 0 && latestEpoch >= 0)) return;
+    if (last === undefined || last.health.corruptRanges.length > 0) return;
     if (last.lastEpoch === undefined) last.readNextOffset();
     if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
     const epochs = epochsInRecords(source);
@@ -422,11 +428,13 @@ export class LogLoader {
     if (last === undefined) return this.#startAt(logStartOffset);
     const scannedEnd = last.readNextOffset();
     const closedEnd = this.#cleanShutdownEndOffset(producers) ?? scannedEnd;
-    const end = Number.isFinite(this.#restoredTailOffset) ? Math.max(closedEnd, scannedEnd) : closedEnd;
+    // Valid batches after that offset stay: a refreshed backup keeps an old clean shutdown file.
+    const isShifted =
+      closedEnd < scannedEnd && !Number.isFinite(this.#restoredTailOffset) && markShiftedBatch(last, closedEnd);
+    const end = isShifted ? closedEnd : Math.max(closedEnd, scannedEnd);
     if (end !== scannedEnd) {
       // The records there must be rejected, and their offsets must not be given to other records.
-      if (end > scannedEnd) markTailMissing(last, scannedEnd);
-      else markCorruptFrom(last, end);
+      if (!isShifted) markTailMissing(last, scannedEnd);
       last.seal();
       this.#startAt(end);
     } else if (this.#options.mayTruncateAt?.(end) !== false) this.#truncateCorruptTail(last, end);

@@ -112,7 +112,7 @@ export class LogRepairer {
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
       // The batches may contain the markers of transactions that began before them.
-      this.#core.onRecordsReplaced?.(this.#core.hasTransactions ? this.#core.logStartOffset : corruption.firstOffset);
+      this.#core.markDirtyFrom(this.#core.hasTransactions ? this.#core.logStartOffset : corruption.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
       const remainingCorruptOffset = endOffset < corruption.nextOffset ? endOffset : undefined;

@@ -4,20 +4,28 @@ import type { LogSegment } from '../segments/log-segment.ts';
 
 const headerBytes = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
+interface LastHeader extends BatchHeaderInfo {
+  readonly crc: number;
+  /** The offset after the previous batch, if that was read. */
+  readonly expectedOffset: number | undefined;
+}
+
 /**
  * Reads only the headers of a segment's last batches, and checks no CRC. Returns `incomplete` when the file is empty or
  * ends within a batch.
  */
 export function readLastHeader(
-  { file, offsetIndex, sizeBytes }: LogSegment,
+  { file, offsetIndex, sizeBytes, baseOffset }: LogSegment,
   maxBatchBytes: number,
-): (BatchHeaderInfo & { readonly crc: number }) | 'incomplete' | 'corrupt' {
+): LastHeader | 'incomplete' | 'corrupt' {
+  let expectedOffset = offsetIndex.lastPosition > 0 ? undefined : baseOffset;
   for (let position = Math.max(0, offsetIndex.lastPosition); position + headerBytes.length <= sizeBytes; ) {
     file.handle().read(headerBytes, 0, headerBytes.length, position);
     const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (header === undefined) return 'corrupt';
     position += header.sizeBytes;
-    if (position === sizeBytes) return { ...header, crc: batch.storedCrc(headerBytes, 0) };
+    if (position === sizeBytes) return { ...header, crc: batch.storedCrc(headerBytes, 0), expectedOffset };
+    expectedOffset = header.lastOffset + 1;
   }
   return 'incomplete';
 }
@@ -39,16 +47,24 @@ export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): bo
   return header.every((byte) => byte === 0);
 }
 
-/** Marks the batches from `offset` on as corrupt. */
-export function markCorruptFrom(segment: LogSegment, offset: number): void {
+/**
+ * Marks the last batch as corrupt if it should have ended at `endOffset`: it follows a gap, and would fit in before that offset. The CRC does
+ * not cover the base offset, and no later batch can contradict this one.
+ */
+export function markShiftedBatch(segment: LogSegment, endOffset: number): boolean {
   let firstOffset = segment.baseOffset;
   for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
-    const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
-    if (lastOffset >= offset) {
-      const { position } = scanner;
+    const { buffer, at, position, sizeBytes } = scanner;
+    const isLast = position + sizeBytes === segment.sizeBytes;
+    if (
+      isLast &&
+      batch.baseOffset(buffer, at) > firstOffset &&
+      firstOffset + batch.lastOffsetDelta(buffer, at) < endOffset
+    ) {
       segment.health.add({ position, endPosition: segment.sizeBytes, firstOffset, nextOffset: undefined });
-      return;
+      return true;
     }
-    firstOffset = lastOffset + 1;
+    firstOffset = batch.lastOffset(buffer, at) + 1;
   }
+  return false;
 }

@@ -1,5 +1,6 @@
 import { scheduleMicrotask } from '../../../common/base/clock.ts';
 import { asError } from '../../../common/base/errors.ts';
+import { tunable } from '../../../common/base/simulation-hooks.ts';
 import type { Descriptors } from '../../../common/base/system/files/descriptors.ts';
 import type { FileHandle, FileSystem } from '../../../common/base/system/files/file-system.ts';
 import { immediateStep, type SyncCallback } from '../directories/sync-steps.ts';
@@ -167,7 +168,7 @@ export class FilePool {
     this.fileSystem = fileSystem;
     if (limit instanceof FilePool) this.files = limit.files;
     else if (limit === undefined && descriptors !== undefined) this.files = filesOf(descriptors);
-    else this.files = new OpenFiles(() => limit ?? MAX_OPEN_FILES);
+    else this.files = new OpenFiles(() => limit ?? tunable('maxOpenFiles', MAX_OPEN_FILES));
   }
 
   get openFiles(): number {

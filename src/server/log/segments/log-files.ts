@@ -10,6 +10,8 @@ export const SNAPSHOT_SUFFIX = '.snapshot';
 export const DELETED_SUFFIX = '.deleted';
 export const CLEANED_SUFFIX = '.cleaned';
 export const SWAP_SUFFIX = '.swap';
+/** An empty file beside a compacted replica that is being copied from its leader. Apache Kafka ignores it. */
+export const INCOMPLETE_MARKER = 'ottla-incomplete';
 export const LEADER_EPOCH_CHECKPOINT = 'leader-epoch-checkpoint';
 export const PARTITION_METADATA = 'partition.metadata';
 

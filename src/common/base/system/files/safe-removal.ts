@@ -23,7 +23,7 @@ export type FilePatterns = readonly (readonly [
 /** The files in a partition's directory; the metadata log has such a directory too. */
 export const PARTITION_FILES: FilePatterns = [
   [/^\d{20}(-\d{10})?\.(log|index|timeindex|txnindex|snapshot|checkpoint)(\.(cleaned|swap|deleted|part|tmp))*$/],
-  [/^(leader-epoch-checkpoint|partition\.metadata|quorum-state(\.copy)?)((\.next)?\.tmp)?$/],
+  [/^(leader-epoch-checkpoint|partition\.metadata|ottla-incomplete|quorum-state(\.copy)?)((\.next)?\.tmp)?$/],
 ];
 
 /** The mode of a file that holds a secret. */

@@ -1,5 +1,6 @@
 import { EMPTY_BUFFER } from '../../../../common/base/bytes.ts';
 import type { Timer } from '../../../../common/base/clock.ts';
+import { tunable } from '../../../../common/base/simulation-hooks.ts';
 import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
@@ -183,7 +184,8 @@ export class CorruptionRepair {
       if (data === undefined) done(error?.message ?? 'the answer is empty');
       else if (data.errorCode !== ErrorCode.NONE) done(errorNameOf(data.errorCode));
       else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
-      else if (replacement.isComplete || replacement.sizeBytes >= MAX_BUFFERED_BYTES) done(undefined);
+      else if (replacement.isComplete || replacement.sizeBytes >= tunable('repairBytesPerStep', MAX_BUFFERED_BYTES))
+        done(undefined);
       else this.#fetch(partition, channel, replacement, done);
     });
   }
@@ -195,7 +197,11 @@ export class CorruptionRepair {
     done: (result: { data: PartitionData | undefined; error: Error | undefined }) => void,
   ): void {
     const { topic, topicId, partition: index } = partition;
-    const requestedPartition = { partition: index, fetchOffset, partitionMaxBytes: FETCH_BYTES };
+    const requestedPartition = {
+      partition: index,
+      fetchOffset,
+      partitionMaxBytes: tunable('repairBytesPerStep', FETCH_BYTES),
+    };
     channel.send(
       fetchRequest,
       fetchResponse,

@@ -297,6 +297,12 @@ export class Leadership {
         brokerEpoch: brokerId === nodeId ? brokerEpoch() : (this.#followers.get(brokerId)?.brokerEpoch ?? -1),
       })),
     };
+    const { log } = this.#partition;
+    log.assert(isr.includes(nodeId), 'the leader stays in its ISR');
+    log.assert(
+      [...this.#isr, ...isr].every((id) => maximalIsr.includes(id)),
+      'the old and the new ISR hold back the high watermark',
+    );
     const pending = { update, maximalIsr };
     this.#pendingIsr = pending;
     this.#submit(pending);

@@ -14,7 +14,7 @@ import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from '
 import type { ReplicationQuota } from './replication-quota.ts';
 
 /** The broker's options for fetchers, without the prefix `replica.`. */
-export interface FetchSettings {
+interface FetchSettings {
   readonly fetchWaitMaxMs: number;
   readonly fetchMinBytes: number;
   /** The limit per partition. */
@@ -32,6 +32,7 @@ export interface ReplicaFetcherOptions extends PickNodeContext<'nodeId' | 'clock
   readonly quota: ReplicationQuota;
   readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
   brokerEpoch(): number;
+  onWriteError(error: unknown): void;
 }
 
 interface PartitionFetchState {
@@ -321,6 +322,7 @@ export class ReplicaFetcher {
       return;
     }
     if (error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR') {
+      this.#options.onWriteError(error);
       // A full disk may get free space again. A failed disk takes its partitions offline anyway.
       if (!isDiskFailure(error))
         logger.error(`${partition}: the records from the leader cannot be written, trying again later`, error);

@@ -1,18 +1,11 @@
 import { javaStringHash, kafkaAbs } from '../../../../common/base/java/hash.ts';
 import type { NodeChannel } from '../../../../common/network/node-network.ts';
-import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
-import type { DataLossTracker } from './data-loss.ts';
-import { type FetchSettings, ReplicaFetcher } from './replica-fetcher.ts';
-import type { ReplicationQuota } from './replication-quota.ts';
+import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts';
 
-export interface ReplicaFetchersOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
-  readonly settings: FetchSettings;
-  readonly quota: ReplicationQuota;
-  readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
+export interface ReplicaFetchersOptions extends Omit<ReplicaFetcherOptions, 'channel' | 'leaderId'> {
   /** `num.replica.fetchers`: the connections per source broker. May change at run time. */
   fetcherCount(): number;
-  brokerEpoch(): number;
   openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'disconnect' | 'close'>;
 }
 
@@ -58,18 +51,8 @@ export class ReplicaFetchers {
   }
 
   #createFetcher(leaderId: number, fetcherId: number): ReplicaFetcher {
-    const { nodeId, clock, logger, settings, quota, dataLoss, brokerEpoch, openChannel } = this.#options;
-    return new ReplicaFetcher({
-      nodeId,
-      clock,
-      logger,
-      settings,
-      quota,
-      dataLoss,
-      brokerEpoch,
-      leaderId,
-      channel: openChannel(`broker-${nodeId}-fetcher-${fetcherId}`, leaderId),
-    });
+    const channel = this.#options.openChannel(`broker-${this.#options.nodeId}-fetcher-${fetcherId}`, leaderId);
+    return new ReplicaFetcher({ ...this.#options, leaderId, channel });
   }
 
   /** Stops fetching the partition, because this broker is its leader or no longer a replica. */

@@ -36,6 +36,8 @@ const FOLLOWER_THROTTLED = 'follower.replication.throttled.replicas';
  * once.
  */
 export class Replication {
+  /** Called when a follower cannot write its log. */
+  onWriteError: (error: unknown) => void = () => {};
   readonly fetchers: ReplicaFetchers;
   readonly alterPartitions: AlterPartitionSender;
   readonly directories: DirectoryAssignments;
@@ -117,6 +119,7 @@ export class Replication {
       },
       quota: this.followerQuota,
       dataLoss: this.dataLoss,
+      onWriteError: (error) => this.onWriteError(error),
       fetcherCount: () => config.number('num.replica.fetchers'),
       brokerEpoch,
       // The buffer of a response can be reused, because the fetched records are written to the log at once.
