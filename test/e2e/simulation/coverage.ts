@@ -20,6 +20,13 @@ export interface Coverage
   readonly fullDisks: number;
   /** The number of times a disk answered with EIO. */
   readonly failedDisks: number;
+  readonly pauses: number;
+  /** The number of times the other nodes had to go on without one of them. */
+  readonly outages: number;
+  /** Copies of a broker's disk that were recovered beside the cluster. */
+  readonly recoveredCopies: number;
+  /** Requests to move a log to another data directory. */
+  readonly movedLogs: number;
   /** The number of times a process was started, including the first time. */
   readonly starts: number;
   readonly committedRecords: number;
@@ -70,6 +77,10 @@ export const NO_COVERAGE: Coverage = {
   losses: 0,
   fullDisks: 0,
   failedDisks: 0,
+  pauses: 0,
+  outages: 0,
+  recoveredCopies: 0,
+  movedLogs: 0,
   starts: 0,
   committedRecords: 0,
   ackedRecords: 0,

@@ -1,9 +1,11 @@
+import type { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
+import { loseRecords } from './file-damage.ts';
 import { flipBitOf } from './flipped-bit.ts';
-import { loseDirectory } from './lost-log-dir.ts';
+import { NetworkFaults } from './network-faults.ts';
+import { pick, someOf } from './plan.ts';
 import type { SimulatedCluster, SimulatedNode } from './simulated-cluster.ts';
-import { CALM_LINKS } from './simulated-internet.ts';
 
 const MAX_TRIES = 10;
 const MAX_FULL_DISK_MS = 3000;
@@ -38,10 +40,8 @@ export interface FaultsOptions {
 export class Faults {
   readonly #options: FaultsOptions;
   readonly #cluster: SimulatedCluster;
-  /**
-   * The faults to choose from. A fault that stands here several times happens more often. Each returns false when it is
-   * not possible now.
-   */
+  readonly #network: NetworkFaults;
+  /** The faults of this seed, and what ends them. Each returns false when it is not possible now. */
   readonly #kinds: readonly (() => boolean)[];
   /** A node whose disk lost data. Until it has all records again, no other node may fail. */
   #forgetful: { readonly node: SimulatedNode; readonly life: number } | undefined;
@@ -57,64 +57,84 @@ export class Faults {
   failedDiskCount = 0;
   flippedBitCount = 0;
   lostDirectoryCount = 0;
+  pauseCount = 0;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
     for (const node of this.#cluster.nodes) node.disk.onSwap = (directory) => this.#onSwap(node, directory);
     options.oracle.onTruncation = (node) => this.#onTruncation(node);
-    const start = (): boolean => this.#start();
-    const heal = (): boolean => this.#heal();
-    const losePower = (): boolean => this.#end(this.#any(), (node) => this.#losePower(node));
-    const cutLeader = (): boolean => this.#cutOff(this.#leader());
-    this.#kinds = [
-      losePower,
-      losePower,
-      () => this.#end(this.#leader(), (node) => this.#losePower(node)),
-      () => this.#end(this.#any(), (node) => this.#kill(node)),
-      () => this.#end(this.#leader(), (node) => this.#kill(node)),
-      () => this.#end(this.#any(), (node) => this.#restart(node)),
-      () => this.#end(this.#any(), (node) => this.#close(node)),
-      () => this.#end(this.#any(), (node) => this.#dieWithin(node, 1 + this.#cluster.random.int(30))),
-      start,
-      start,
-      start,
-      start,
-      () => this.#cutOff(this.#any()),
-      cutLeader,
-      cutLeader,
-      () => this.#cutOneWay(),
-      heal,
-      heal,
-      () => this.#changeConditions(),
-      () => this.#breakConnections(),
-      () => this.#jumpClock(),
+    const { random } = this.#cluster;
+    const network = new NetworkFaults(this.#cluster, options.clientHosts);
+    this.#network = network;
+    // A seed prefers some victims, too.
+    const victims = someOf(random, [
+      () => this.#any(),
+      () => this.#any(),
+      () => this.#leader(),
+      () => this.#leader(),
+      () => this.#quorumLeader(),
+    ]);
+    const victim = (): SimulatedNode | undefined => pick(random, victims)?.();
+    const ending = (run: (node: SimulatedNode) => boolean) => (): boolean => this.#end(victim(), run);
+    const all = [
+      ending((node) => this.#losePower(node)),
+      ending((node) => this.#kill(node)),
+      ending((node) => this.#restart(node)),
+      ending((node) => this.#close(node)),
+      ending((node) => this.#dieWithin(node, 1 + random.int(30))),
+      ending((node) => this.#fillDisk(node)),
+      ending((node) => this.#breakDisk(node)),
+      ending((node) => this.#flipBit(node)),
+      ending((node) => this.#loseDirectory(node)),
       () => this.#end(this.#quorumLeader(), (node) => this.#disruptElection(node)),
-      () => this.#end(this.#any(), (node) => this.#fillDisk(node)),
-      () => this.#end(this.#leader(), (node) => this.#fillDisk(node)),
-      () => this.#end(this.#any(), (node) => this.#breakDisk(node)),
-      () => this.#end(this.#leader(), (node) => this.#breakDisk(node)),
-      () => this.#end(this.#any(), (node) => this.#flipBit(node)),
-      () => this.#end(this.#any(), (node) => this.#flipBit(node)),
-      () => this.#end(this.#any(), (node) => this.#flipBit(node)),
-      () => this.#end(this.#leader(), (node) => this.#flipBit(node)),
-      () => this.#end(this.#any(), (node) => this.#loseDirectory(node)),
-      () => this.#end(this.#leader(), (node) => this.#loseDirectory(node)),
+      () => this.#pause(victim()),
+      () => this.#jumpClock(),
+      () => network.cutOff(victim()),
+      () => network.cutOneWay(),
+      () => network.changeConditions(),
+      () => network.slowDownApis(),
+      () => network.breakConnections(),
     ];
+    const chosen = someOf(random, all, 2).slice(0, pick(random, [3, 6, all.length]));
+    const repairs = chosen.slice(random.int(chosen.length)).map(() => () => this.#start() || network.heal());
+    this.#kinds = [...chosen, ...repairs];
   }
 
-  /** Ends all faults of disks, hosts and links. Nodes that are down stay down. */
-  stop(): void {
-    const { internet, nodes } = this.#cluster;
-    this.#isOver = true;
+  /** Ends all faults of disks, processes and links, until the next one. Nodes that are down stay down. */
+  calmDown(): void {
+    this.#network.stop();
     this.#options.oracle.revealDamage();
-    internet.conditions = CALM_LINKS;
-    internet.heal();
-    for (const node of nodes) {
-      node.disk.dieWithin(Number.POSITIVE_INFINITY, () => {});
+    for (const node of this.#cluster.nodes) {
+      if (node.clock.isPaused) node.clock.resume();
       this.#cluster.emptyDisk(node);
       node.disk.failure = undefined;
+      // The others wait for the death of such a node.
+      if (this.#isOver || this.#forgetful?.node !== node) node.disk.dieWithin(Number.POSITIVE_INFINITY, () => {});
     }
+  }
+
+  /** Ends all faults for good. */
+  stop(): void {
+    this.#isOver = true;
+    this.calmDown();
+  }
+
+  /** Starts the nodes that are down, and restarts those that need it, as in Kafka. True when all are ready and in sync. */
+  restoreNodes(): boolean {
+    const cluster = this.#cluster;
+    const registered = newestImage(cluster)?.brokers;
+    const needsRestart = (node: SimulatedNode): boolean =>
+      [node.lastFullLife, node.lastFailedLife].includes(node.life) ||
+      (node.isBroker && node.isReady && registered?.has(node.id) === false);
+    for (const node of cluster.nodes) {
+      if (!node.isRunning) cluster.start(node);
+      else if (needsRestart(node) && (!this.isRecovering || this.#forgetful?.node === node)) cluster.kill(node);
+    }
+    return (
+      cluster.nodes.every((node) => node.isReady && !node.isClosing && !needsRestart(node)) &&
+      newestPartitions(cluster).every(({ isr, replicas }) => isr.length === replicas.length)
+    );
   }
 
   /** Sets all wall clocks to the latest time that a node has seen. A transaction from the future would not time out. */
@@ -125,21 +145,11 @@ export class Faults {
   /** Causes a fault; returns false when none is possible. */
   happen(): boolean {
     for (let i = 0; i < MAX_TRIES; i++) {
-      if (this.#pick(this.#kinds)?.() !== true) continue;
+      if (pick(this.#cluster.random, this.#kinds)?.() !== true) continue;
       this.count++;
       return true;
     }
     return false;
-  }
-
-  /** Flips a bit on a leader. Random faults seldom do so, because all nodes must be well. */
-  damageLeader(): void {
-    if (this.#end(this.#leader(), (node) => this.#flipBit(node, true))) this.count++;
-  }
-
-  /** Lets a leader lose a directory. That needs all nodes to be well, too. */
-  loseLeaderDirectory(): void {
-    if (this.#end(this.#leader(), (node) => this.#loseDirectory(node))) this.count++;
   }
 
   /** True while no process may be stopped, because other nodes must still restore the data that a disk lost. */
@@ -164,17 +174,16 @@ export class Faults {
     }
   }
 
-  #pick<T>(from: readonly T[]): T | undefined {
-    return from[this.#cluster.random.int(Math.max(1, from.length))];
-  }
-
   #any(): SimulatedNode | undefined {
-    return this.#pick(this.#cluster.nodes.filter(({ isRunning }) => isRunning));
+    return pick(
+      this.#cluster.random,
+      this.#cluster.nodes.filter(({ isRunning }) => isRunning),
+    );
   }
 
   // The leader of a random partition.
   #leader(): SimulatedNode | undefined {
-    const leaderId = this.#pick(newestPartitions(this.#cluster))?.leader;
+    const leaderId = pick(this.#cluster.random, newestPartitions(this.#cluster))?.leader;
     return this.#cluster.nodes.find(({ id, isRunning }) => isRunning && id === leaderId);
   }
 
@@ -190,21 +199,25 @@ export class Faults {
 
   // Tells whether the node's disk may lose its unsynced data.
   #mayForget(node: SimulatedNode): boolean {
-    return this.#options.flushesEach || this.#canBeReplaced(node);
+    return this.#options.flushesEach || !node.isBroker || this.#canBeReplaced(node);
   }
 
   // True when all nodes are well, and each partition has another node in its ISR.
   #canBeReplaced(node: SimulatedNode): boolean {
     // A node whose disk was full is not well until its next start.
-    const isWell = ({ isReady, isClosing, lastFullLife, life, disk }: SimulatedNode): boolean =>
-      isReady && !isClosing && lastFullLife !== life && !disk.isFailing;
+    const isWell = ({ isReady, isClosing, lastFullLife, lastFailedLife, life, disk }: SimulatedNode): boolean =>
+      isReady && !isClosing && lastFullLife !== life && lastFailedLife !== life && !disk.isFailing;
     if (!this.#cluster.nodes.every(isWell)) return false;
     return newestPartitions(this.#cluster).every(({ isr }) => isr.some((id) => id !== node.id));
   }
 
+  #expectLoss(node: SimulatedNode): void {
+    if (!this.#options.flushesEach && node.isBroker) this.#forgetful = { node, life: node.life };
+  }
+
   #losePower(node: SimulatedNode): boolean {
     if (!this.#mayForget(node)) return false;
-    if (!this.#options.flushesEach) this.#forgetful = { node, life: node.life };
+    this.#expectLoss(node);
     this.lossCount++;
     this.#cluster.crash(node);
     return true;
@@ -254,7 +267,7 @@ export class Faults {
   }
 
   #close(node: SimulatedNode): boolean {
-    if (node.isClosing || node.server === undefined) return false;
+    if (node.isClosing || node.server === undefined || node.clock.isPaused) return false;
     this.#cluster.close(node);
     return true;
   }
@@ -275,7 +288,7 @@ export class Faults {
     const { clock } = this.#cluster;
     const { life } = node;
     // No other node may fail from now on, because this node may die at any time.
-    if (forgets && !this.#options.flushesEach) this.#forgetful = { node, life };
+    if (forgets) this.#expectLoss(node);
     this.#cluster.trace(`${node.host} will die in the middle of a write`);
     node.disk.dieWithin(writeCount, () => {
       if (node.life !== life || !node.isRunning) return;
@@ -292,54 +305,23 @@ export class Faults {
   }
 
   #start(): boolean {
-    const node = this.#pick(this.#cluster.nodes.filter(({ isRunning }) => !isRunning));
+    const node = pick(
+      this.#cluster.random,
+      this.#cluster.nodes.filter(({ isRunning }) => !isRunning),
+    );
     if (node === undefined) return false;
     this.#cluster.start(node);
     return true;
   }
 
-  #cutOff(node: SimulatedNode | undefined): boolean {
-    const { internet, random, hosts } = this.#cluster;
-    if (node === undefined) return false;
-    const withClients = random.int(3) === 0;
-    this.#cluster.trace(`${node.host} is cut off${withClients ? ' from clients too' : ''}`);
-    internet.isolate(node.host, withClients ? [...hosts, ...this.#options.clientHosts()] : hosts);
-    return true;
-  }
-
-  #cutOneWay(): boolean {
-    const { internet, hosts } = this.#cluster;
-    const from = this.#pick(hosts);
-    const to = this.#pick(hosts);
-    if (from === undefined || to === undefined || from === to) return false;
-    this.#cluster.trace(`${from} > ${to} is cut`);
-    internet.cut(from, to);
-    return true;
-  }
-
-  #heal(): boolean {
-    const { internet } = this.#cluster;
-    if (!internet.hasCuts) return false;
-    this.#cluster.trace('all links work again');
-    internet.heal();
-    return true;
-  }
-
-  #changeConditions(): boolean {
-    const { internet } = this.#cluster;
-    internet.conditions = {
-      minDelayMs: 0.1,
-      maxDelayMs: this.#pick([2, 2, 20, 300]) ?? 2,
-      stallChance: this.#pick([0, 0, 0.01, 0.1]) ?? 0,
-      stallMs: this.#pick([200, 3000]) ?? 200,
-    };
-    this.#cluster.trace(`conditions ${JSON.stringify(internet.conditions)}`);
-    return true;
-  }
-
-  #breakConnections(): boolean {
-    this.#cluster.trace('connections break');
-    for (let i = this.#cluster.random.int(6); i >= 0; i--) this.#cluster.internet.breakOne();
+  #pause(node: SimulatedNode | undefined): boolean {
+    if (node === undefined || node.clock.isPaused) return false;
+    const { clock } = node;
+    const durationMs = pick(this.#cluster.random, [300, 1300, 2000, 4000]);
+    this.#cluster.trace(`${node.host} is paused for ${durationMs} ms`);
+    this.pauseCount++;
+    clock.pause();
+    this.#cluster.clock.schedule(durationMs, () => clock.isPaused && clock.resume());
     return true;
   }
 
@@ -356,20 +338,22 @@ export class Faults {
     const { random } = this.#cluster;
     if (node.disk.failure !== undefined) return false;
     const forgets = random.int(2) === 0 && this.#mayForget(node);
-    if (forgets && !this.#options.flushesEach) this.#forgetful = { node, life: node.life };
+    if (forgets) this.#expectLoss(node);
     this.failedDiskCount++;
     this.#cluster.breakDisk(node, random.int(2) === 0, forgets);
     return true;
   }
 
   // Damages an old record on the node's disk. Nobody notices before the next start of the process.
-  #flipBit(node: SimulatedNode, isAnyLog = false): boolean {
+  #flipBit(node: SimulatedNode): boolean {
     const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
     // A start reads only the active segment. Damage in a sealed segment must be found later, above all by the cleaner.
     const sealed = partitions.filter(({ log }) => log.hasSealedSegments);
     const compacted = sealed.filter(({ log }) => log.config.cleanupPolicy.includes('compact'));
-    const mayBeAny = isAnyLog || this.#cluster.random.int(4) === 0;
-    const partition = mayBeAny ? this.#pick(partitions) : (this.#pick(compacted) ?? this.#pick(sealed));
+    const mayBeAny = this.#cluster.random.int(3) === 0;
+    const partition = mayBeAny
+      ? pick(this.#cluster.random, partitions)
+      : (pick(this.#cluster.random, compacted) ?? pick(this.#cluster.random, sealed));
     if (partition === undefined || !this.#canBeReplaced(node) || this.#options.oracle.hasDamage) return false;
     const { life } = node;
     const { random } = this.#cluster;
@@ -393,20 +377,23 @@ export class Faults {
     const { random, clock, nodes } = this.#cluster;
     const { oracle } = this.#options;
     const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
-    const partition = this.#pick(partitions.filter(({ log }) => log.highWatermark > log.logStartOffset));
+    const partition = pick(
+      this.#cluster.random,
+      partitions.filter(({ log }) => log.highWatermark > log.logStartOffset),
+    );
     if (partition === undefined || !this.#canBeReplaced(node) || oracle.hasDamage) return false;
     // A node that has no checkpoint of the first records waits for the other replicas only for a while.
     node.server?.internals.logManager.checkpoint();
-    const { directory } = partition.log;
+    const { directory, highWatermark } = partition.log;
     const stopped = random.int(3) === 0 ? [node] : nodes;
-    const end = (one: SimulatedNode): boolean => (random.int(2) === 0 ? this.#kill(one) : this.#close(one));
+    const end = (one: SimulatedNode): boolean => (random.int(2) === 0 && this.#close(one)) || this.#kill(one);
     const soon = (run: () => void): void =>
       void clock.schedule(random.int(MAX_START_DELAY_MS), () => !this.#isOver && run());
     const forgetful = { node, life: node.life };
     this.#forgetful = forgetful;
     this.#afterEnd = () => {
       if (!node.disk.isDirectory(directory)) return;
-      this.#cluster.trace(loseDirectory(node.disk, directory, random));
+      this.#cluster.trace(loseRecords(node.disk, directory, random, highWatermark));
       oracle.lost(node, partition);
       this.lostDirectoryCount++;
       for (const one of stopped) soon(() => this.#cluster.start(one));
@@ -420,20 +407,19 @@ export class Faults {
   #jumpClock(): boolean {
     const node = this.#any();
     if (node === undefined) return false;
-    node.clock.skewMs = this.#pick([-3_600_000, -5000, 0, 5000, 3_600_000]) ?? 0;
+    node.clock.skewMs = pick(this.#cluster.random, [-3_600_000, -5000, 0, 5000, 3_600_000]);
     this.#maxSkewMs = Math.max(this.#maxSkewMs, node.clock.skewMs);
     this.#cluster.trace(`${node.host} has a clock that is ${node.clock.skewMs} ms off`);
     return true;
   }
 }
 
-/** All partitions, as seen by the node with the newest metadata. */
+/** The newest metadata that a running node has. */
+export function newestImage({ nodes }: SimulatedCluster): MetadataImage | undefined {
+  const loaders = nodes.flatMap(({ server }) => server?.internals.loader ?? []);
+  return loaders.sort((a, b) => b.lastAppliedOffset - a.lastAppliedOffset)[0]?.image;
+}
+
 export function newestPartitions(cluster: SimulatedCluster): PartitionRegistration[] {
-  let newest: SimulatedNode | undefined;
-  for (const node of cluster.nodes) {
-    const offset = node.server?.internals.loader.lastAppliedOffset ?? -1;
-    if (offset > (newest?.server?.internals.loader.lastAppliedOffset ?? -1)) newest = node;
-  }
-  const topics = [...(newest?.server?.internals.loader.image.topics() ?? [])];
-  return topics.flatMap(({ partitions }) => partitions);
+  return [...(newestImage(cluster)?.topics() ?? [])].flatMap(({ partitions }) => partitions);
 }

@@ -11,9 +11,10 @@ import { fileURLToPath } from 'node:url';
 import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
+import { type Load, planOf } from './plan.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
 import { runRegistryScenario } from './registry/scenario.ts';
-import { type Load, loadsOf, runScenario, type ScenarioOptions } from './scenario.ts';
+import { runScenario, type ScenarioOptions } from './scenario.ts';
 
 const DEFAULT_SEEDS = 100;
 const PROGRESS_MS = 10_000;
@@ -91,7 +92,7 @@ function* numbers(from: number, count: number, isOver: () => boolean = () => fal
     return;
   }
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
-    if (load !== undefined && load !== 'registry' && !loadsOf(seed).includes(load)) continue;
+    if (load !== undefined && load !== 'registry' && !planOf(seed).loads.includes(load)) continue;
     left--;
     yield seed;
   }

@@ -1,8 +1,8 @@
 import { OPERATION_MUTATIONS } from '../../admin/operations/mutations.ts';
 import { IDLE_MUTATIONS } from './idle-mutations.ts';
+import type { Load } from './plan.ts';
 import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
 import { REVERTED_FIXES } from './reverted-fixes.ts';
-import type { Load } from './scenario.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts';
 

@@ -5,20 +5,23 @@
  * transaction, and a start time in the future. Share groups may repeat a delivery
  * count after a leader change, because locks are not stored. Dead letters and share offset resets are not simulated.
  */
+import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { MetadataOracle } from './checks/metadata-oracle.ts';
 import { PartitionOracle } from './checks/oracle.ts';
+import { RecoveryCheck } from './checks/recovery.ts';
 import type { ActorContext } from './clients/actors.ts';
 import { Administrator } from './clients/administrator.ts';
 import { Workload } from './clients/workload.ts';
 import type { Coverage } from './coverage.ts';
 import { FalseSignals } from './false-signals.ts';
 import { Faults, newestPartitions } from './faults.ts';
+import { runOutage } from './outage.ts';
+import { type Load, type Plan, pick, planOf } from './plan.ts';
 import { NO_REGISTRY_COUNTS } from './registry/ledger.ts';
-import { NO_SHARE_COUNTS, shareProperties } from './share/load.ts';
-import { ON_LOOPBACK, SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
+import { NO_SHARE_COUNTS } from './share/load.ts';
+import { SimulatedCluster, type SimulatedNode } from './simulated-cluster.ts';
 import { Timeline, turn } from './timeline.ts';
 import { checkCoordinator } from './transactions/coordinator-check.ts';
-import { transactionProperties } from './transactions/load.ts';
 
 const TOPIC = 'events';
 const START_LIMIT_MS = 60_000;
@@ -26,11 +29,8 @@ const SETTLE_LIMIT_MS = 60_000;
 const IMAGE_CHECK_INTERVAL_MS = 500;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
-/** One in this many seeds begins its faults with a lost directory. */
-const SEEDS_PER_LOST_DIRECTORY = 6;
-
-/** About half of the seeds run on loopback, where a refused connection ends a timeout, and get false signals. */
-const isOnLoopback = (seed: number): boolean => seed % 11 < 5;
+/** A calm period ends after this time, even if the cluster is not well again. */
+const CALM_LIMIT_MS = 5000;
 
 /** The options of one run. Everything that is left out follows from the seed. */
 export interface ScenarioOptions {
@@ -56,41 +56,26 @@ export class SimulationFailure extends Error {
 
 /** Runs a cluster with its clients under faults, and checks all invariants. Throws {@link SimulationFailure}. */
 export async function runScenario(options: ScenarioOptions): Promise<Coverage> {
+  const plan = planOf(options.seed, options.nodeCount);
+  options.trace?.(JSON.stringify(plan));
+  simulationHooks.constants = plan.constants;
   try {
-    return await new Scenario(options).run();
+    return await new Scenario(options, plan).run();
   } catch (error) {
     throw new SimulationFailure(options.seed, error);
+  } finally {
+    simulationHooks.constants = {};
   }
-}
-
-/** The number of nodes by seed. Most clusters have three. */
-const NODE_COUNTS = [1, 3, 3, 3, 3, 3, 3, 4, 1, 3, 3, 3, 3, 3, 3, 5];
-
-/** The values of `cleanup.policy` of the permanent topic, by seed. If there are several, the policy changes between them. */
-const POLICIES = [
-  ['delete'],
-  ['compact'],
-  ['compact', 'delete', 'compact,delete'],
-  ['delete'],
-  ['delete', 'compact'],
-  ['compact', 'delete'],
-  ['compact,delete', 'delete'],
-];
-
-export type Load = 'transactions' | 'share';
-
-/** The clients that work beside the ordinary ones, by seed. */
-const LOADS: readonly (readonly Load[])[] = [[], ['transactions'], ['share'], [], ['transactions', 'share']];
-
-export function loadsOf(seed: number): readonly Load[] {
-  return LOADS[seed % LOADS.length] ?? [];
 }
 
 class Scenario {
   readonly #loads: readonly Load[];
   readonly #cluster: SimulatedCluster;
   readonly #options: ScenarioOptions;
+  readonly #plan: Plan;
   readonly #faults: Faults;
+  readonly #recovery: RecoveryCheck;
+  #outageCount = 0;
   readonly #falseSignals: FalseSignals;
   readonly #partitions: PartitionOracle;
   readonly #metadata: MetadataOracle;
@@ -100,26 +85,12 @@ class Scenario {
   #nextImageCheckMs = 0;
   readonly #time: Timeline;
 
-  constructor(options: ScenarioOptions) {
+  constructor(options: ScenarioOptions, plan: Plan) {
+    const { loads, flushesEach, policies } = plan;
     this.#options = options;
-    const nodeCount = options.nodeCount ?? NODE_COUNTS[options.seed % NODE_COUNTS.length] ?? 3;
-    // A single broker must sync before it acknowledges; otherwise it would lose records. When all brokers do so, all disks
-    // may lose their unsynced data at once.
-    const flushesEach = nodeCount === 1 || options.seed % 4 === 1;
-    const loads = loadsOf(options.seed);
+    this.#plan = plan;
     this.#loads = loads;
-    this.#cluster = new SimulatedCluster({
-      seed: options.seed,
-      nodeCount,
-      properties: {
-        ...(flushesEach ? { 'log.flush.interval.messages': '1' } : {}),
-        ...(options.seed % 3 === 0 ? { 'log.roll.ms': '800' } : {}),
-        ...(loads.includes('transactions') ? transactionProperties(nodeCount) : {}),
-        ...(loads.includes('share') ? shareProperties(nodeCount) : {}),
-      },
-      environment: isOnLoopback(options.seed) ? ON_LOOPBACK : {},
-      trace: options.trace,
-    });
+    this.#cluster = new SimulatedCluster({ ...plan.cluster, trace: options.trace });
     this.#falseSignals = new FalseSignals(this.#cluster);
     this.#time = new Timeline(
       this.#cluster,
@@ -128,7 +99,8 @@ class Scenario {
     );
     this.#partitions = new PartitionOracle(this.#cluster);
     this.#cluster.observer = this.#partitions;
-    this.#metadata = new MetadataOracle(this.#cluster);
+    this.#metadata = new MetadataOracle(this.#cluster, this.#partitions);
+    this.#recovery = new RecoveryCheck(this.#cluster, this.#partitions);
     this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(2);
     const context: ActorContext = { cluster: this.#cluster, oracle: this.#partitions };
     const workload = new Workload(context, TOPIC);
@@ -148,7 +120,7 @@ class Scenario {
         '__consumer_offsets',
         ...loads.map((load) => (load === 'share' ? '__share_group_state' : '__transaction_state')),
       ],
-      policies: POLICIES[options.seed % POLICIES.length] ?? [],
+      policies,
     });
   }
 
@@ -185,7 +157,7 @@ class Scenario {
     if (this.#loads.includes('transactions')) this.#workload.startTransactions(context);
     this.#workload.addTopic(TOPIC, 'main', this.#partitionCount, this.#loads.includes('transactions') ? 1 : 2);
     this.#workload.startMembers();
-    if (this.#options.seed % 6 === 2) this.#administrator.createAnother();
+    if (this.#cluster.random.int(3) === 0) this.#administrator.createAnother();
     // Coordinators need a while to create their topics. Most faults should meet them at work.
     if (this.#loads.length > 0) await this.#time.runFor(this.#cluster.random.int(2500));
   }
@@ -207,7 +179,10 @@ class Scenario {
       ...this.#partitions.counts,
       ...this.#partitions.transactions.counts,
       ...(this.#workload.share?.group.counts ?? NO_SHARE_COUNTS),
-      recoveredCompactedLogs: this.#partitions.recoveredCompactedLogs,
+      pauses: this.#faults.pauseCount,
+      outages: this.#outageCount,
+      recoveredCopies: this.#recovery.count,
+      movedLogs: administrator.movedLogCount,
       leaderEpochs: this.#partitions.epochCount,
       quorumEpochs: this.#metadata.epochCount,
       committedOffsets: this.#workload.committedOffsets,
@@ -229,6 +204,7 @@ class Scenario {
     this.#faults.check();
     this.#partitions.check(touched);
     this.#metadata.check(touched);
+    this.#recovery.check(touched);
     if (this.#loads.includes('transactions')) for (const node of touched) checkCoordinator(node, this.#partitions);
     if (clock.monotonicMs() >= this.#nextImageCheckMs) {
       this.#nextImageCheckMs = clock.monotonicMs() + IMAGE_CHECK_INTERVAL_MS;
@@ -262,12 +238,12 @@ class Scenario {
   async #chaos(): Promise<void> {
     const { random } = this.#cluster;
     const actionCount = this.#options.actionCount ?? MIN_ACTIONS + random.int(MAX_ACTIONS - MIN_ACTIONS);
-    const pauseMs = [100, 400, 1400][random.int(3)] ?? 400;
-    await this.#time.runFor(random.int(800));
-    if (this.#loads.length > 0 && random.int(3) === 0) this.#faults.damageLeader();
-    else if (this.#options.seed % SEEDS_PER_LOST_DIRECTORY === 0) this.#faults.loseLeaderDirectory();
+    const pauseMs = pick(random, [100, 400, 1400]);
+    // Many faults are possible only in a healthy cluster.
+    const actionsPerCalm = pick(random, [2, 4, 8, actionCount]);
+    await this.#time.runFor(random.int(1500));
     for (let i = 0; i < actionCount; i++) {
-      if (isOnLoopback(this.#options.seed)) {
+      if (this.#plan.isOnLoopback) {
         if (random.int(4) === 0) this.#falseSignals.hideNode();
         if (random.int(4) === 0) this.#workload.hideMember();
       }
@@ -275,31 +251,41 @@ class Scenario {
       else this.#faults.happen();
       await turn();
       await this.#time.runFor(50 + random.int(pauseMs));
+      if (random.int(actionsPerCalm) === 0) await this.#calmPeriod();
     }
+    this.#cluster.trace('all faults end');
+    this.#faults.stop();
+    if (this.#loads.length > 0) this.#faults.levelClocks();
+    if (random.int(3) === 0) await this.#outage();
+  }
+
+  async #calmPeriod(): Promise<void> {
+    const { clock } = this.#cluster;
+    this.#cluster.trace('a calm period begins');
+    this.#faults.calmDown();
+    const endMs = clock.monotonicMs() + CALM_LIMIT_MS;
+    while (!this.#faults.restoreNodes() && clock.monotonicMs() < endMs) await this.#time.runFor(50);
+  }
+
+  async #outage(): Promise<void> {
+    const isWell = (): boolean => this.#faults.restoreNodes() && this.#administrator.unsettled === undefined;
+    await this.#time.until(isWell, SETTLE_LIMIT_MS, 'the cluster does not settle');
+    const context = { cluster: this.#cluster, oracle: this.#partitions, time: this.#time };
+    const unregister = (node: SimulatedNode): void => this.#administrator.unregister(node);
+    if (await runOutage({ ...context, topic: TOPIC, unregister })) this.#outageCount++;
+    this.#faults.stop();
   }
 
   // ---- the end ----
 
-  // Ends all faults. The cluster must recover, and every node and client must get all data.
+  // The cluster must recover, and every node and client must get all data.
   async #settle(): Promise<void> {
     const { nodes } = this.#cluster;
-    this.#cluster.trace('all faults end');
-    this.#faults.stop();
-    if (this.#loads.length > 0) this.#faults.levelClocks();
     this.#workload.calmDown();
-    const isSettled = (): boolean => {
-      for (const node of nodes) {
-        if (!node.isRunning) this.#cluster.start(node);
-        // A log that could not be written comes back only with the next start, as in Kafka.
-        else if (node.lastFullLife === node.life && !this.#faults.isRecovering) this.#cluster.kill(node);
-      }
-      return (
-        nodes.every(({ isReady, isClosing }) => isReady && !isClosing) &&
-        newestPartitions(this.#cluster).every(({ isr, replicas }) => isr.length === replicas.length) &&
-        this.#workload.unfinished.length === 0 &&
-        this.#administrator.unsettled === undefined
-      );
-    };
+    const isSettled = (): boolean =>
+      this.#faults.restoreNodes() &&
+      this.#workload.unfinished.length === 0 &&
+      this.#administrator.unsettled === undefined;
     await this.#time.until(isSettled, SETTLE_LIMIT_MS, 'the cluster does not settle');
     let isChecked = false;
     this.#workload.stopMembers(() => {

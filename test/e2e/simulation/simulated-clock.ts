@@ -143,6 +143,10 @@ export class ProcessClock implements Clock {
   #maxSkewMs = 0;
   /** True when an event of the process has run since a caller set this to false. */
   hasRun = false;
+  /** The events that wait for the end of a pause. */
+  #held: (() => void)[] | undefined;
+  /** The monotonic time at which the last pause ended. */
+  resumedMs = 0;
 
   /** @param onError gets the exceptions of events; without it, they go to the caller that moves the clock */
   constructor(clock: Clock, onError?: (error: unknown) => void) {
@@ -178,11 +182,43 @@ export class ProcessClock implements Clock {
   }
 
   schedule(delayMs: number, run: () => void): Timer {
-    return this.#clock.schedule(delayMs, () => this.run(run));
+    // A timer that is due during a pause can still be cancelled by an earlier event of that pause.
+    let isCancelled = false;
+    const timer = this.#clock.schedule(delayMs, () => this.run(() => isCancelled || run()));
+    return {
+      cancel: () => {
+        isCancelled = true;
+        timer.cancel();
+      },
+    };
+  }
+
+  get isPaused(): boolean {
+    return this.#held !== undefined;
+  }
+
+  /** Stops the process like SIGSTOP. Its events wait, and keep their order. */
+  pause(): void {
+    this.#held ??= [];
+  }
+
+  resume(): void {
+    const event = this.#held?.shift();
+    this.resumedMs = this.monotonicMs();
+    if (event === undefined) this.#held = undefined;
+    else {
+      this.#clock.schedule(0, () => this.resume());
+      this.#runNow(event);
+    }
   }
 
   /** Runs an event of the process, unless the process is dead. */
   run(event: () => void): void {
+    if (this.#held === undefined) this.#runNow(event);
+    else this.#held.push(event);
+  }
+
+  #runNow(event: () => void): void {
     if (this.#isDead) return;
     this.hasRun = true;
     if (this.#onError === undefined) {

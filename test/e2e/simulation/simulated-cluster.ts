@@ -1,3 +1,4 @@
+import type { Clock } from '../../../src/common/base/clock.ts';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import type { Logger } from '../../../src/common/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../../src/common/base/random.ts';
@@ -5,25 +6,37 @@ import type { Uuid } from '../../../src/common/base/uuid.ts';
 import { BrokerServer } from '../../../src/server/broker/broker-server.ts';
 import type { BrokerEnvironment } from '../../../src/server/broker/config/environment.ts';
 import type { Partition } from '../../../src/server/broker/partitions/partition.ts';
+import { LogFloodCheck } from './checks/log-flood.ts';
 import { ProcessClock, SimulatedClock } from './simulated-clock.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
 import { SimulatedInternet } from './simulated-internet.ts';
 
-export const REPLICA_LAG_TIME_MAX_MS = 1200;
-
 export const BROKER_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
 const DISK_BYTES = 1e12;
+/** A broker keeps a reserve on such a disk, so that its metadata log outlasts a full disk for a while. */
+const SMALL_DISK_BYTES = 128 * 1024;
 /** The time in which a process must end after its disk has failed. */
 const MAX_END_MS = 10_000;
 
 /** The nodes believe that they share a machine, and that the user has set no timeout. */
 export const ON_LOOPBACK: Partial<BrokerEnvironment> = { isLoopback: () => true, origins: () => new Map() };
 
+/** The data directories of each broker. The first one has the metadata log. */
+const DISK_LAYOUTS = {
+  'one directory': { 'log.dirs': ['data'] },
+  'metadata apart': { 'metadata.log.dir': ['data'], 'log.dirs': ['more'] },
+  'two log dirs': { 'log.dirs': ['data', 'more'] },
+};
+
+export type DiskLayout = keyof typeof DISK_LAYOUTS;
+
 /** A machine with its disk, and its broker process while one runs. */
 export interface SimulatedNode {
   readonly id: number;
   readonly host: string;
+  readonly isBroker: boolean;
+  readonly isController: boolean;
   readonly directoryId: Uuid;
   readonly disk: SimulatedFileSystem;
   clock: ProcessClock;
@@ -42,12 +55,19 @@ export interface SimulatedNode {
   lastFailedLife: number;
   /** True when the disk loses its unsynced data after it has failed. */
   losesUnsynced: boolean;
+  /** False when a write has ever failed, so that a checkpoint may be outdated. */
+  hasWrittenAll: boolean;
 }
 
 /** The options of a simulated cluster. */
 export interface ClusterOptions {
   readonly seed: number;
+  /** The number of brokers. */
   readonly nodeCount: number;
+  /** The number of dedicated controllers. Without any, each broker is also a controller. */
+  readonly controllerCount?: number;
+  readonly diskLayout?: DiskLayout;
+  readonly hasSmallDisks?: boolean;
   /** Further broker properties. */
   readonly properties?: Readonly<Record<string, string>>;
   readonly environment?: Partial<BrokerEnvironment>;
@@ -67,10 +87,11 @@ export interface ClusterObserver {
 export class SimulatedCluster {
   readonly clock = new SimulatedClock();
   readonly random: Random;
-  /** True when each log gets its directory with its first record, as in a large data dir. */
-  readonly #defersDirectories: boolean;
   readonly internet: SimulatedInternet;
+  /** The brokers come first. */
   readonly nodes: readonly SimulatedNode[];
+  readonly brokers: readonly SimulatedNode[];
+  readonly controllers: readonly SimulatedNode[];
   /** Exceptions that nobody caught, and errors that must not happen. */
   readonly failures: unknown[] = [];
   readonly #options: ClusterOptions;
@@ -84,28 +105,37 @@ export class SimulatedCluster {
   constructor(options: ClusterOptions) {
     this.#options = options;
     this.random = seededRandom(options.seed);
-    this.#defersDirectories = options.seed % 3 === 1;
-    this.internet = new SimulatedInternet(this.clock, this.#fork());
+    this.internet = new SimulatedInternet(this.clock, this.forkRandom());
     this.clusterId = randomUuid(this.random);
-    this.nodes = Array.from({ length: options.nodeCount }, (_, i) => this.#newNode(i + 1));
+    const length = options.nodeCount + (options.controllerCount ?? 0);
+    this.nodes = Array.from({ length }, (_, i) => this.#newNode(i + 1));
+    this.brokers = this.nodes.filter(({ isBroker }) => isBroker);
+    this.controllers = this.nodes.filter(({ isController }) => isController);
   }
 
-  // Creates a random source for one part of the simulation. When a part asks for more numbers, the others still get the
-  // same ones.
-  #fork(): Random {
+  /** A random source for one part of the simulation. When a part asks for more numbers, the others still get the same ones. */
+  forkRandom(): Random {
     return seededRandom(this.random.int(2 ** 32));
   }
 
   #newNode(id: number): SimulatedNode {
-    const random = this.#fork();
+    const random = this.forkRandom();
     // Some disks are slow. Then much data is written but not synced when a machine stops.
     const maxSyncMs = [2, 20, 200][this.random.int(3)] ?? 2;
-    return {
+    const { nodeCount, controllerCount = 0 } = this.#options;
+    // The end of a sync is an event of the process.
+    const clock: Clock = {
+      nowMs: () => node.clock.nowMs(),
+      monotonicMs: () => this.clock.monotonicMs(),
+      schedule: (delayMs, run) => node.clock.schedule(delayMs, run),
+    };
+    const node: SimulatedNode = {
       id,
-      // The process holds the lock of the directory, so two clusters must not have the same directory.
       host: `n${id}`,
+      isBroker: id <= nodeCount,
+      isController: id > nodeCount || controllerCount === 0,
       directoryId: randomUuid(random),
-      disk: new SimulatedFileSystem({ clock: this.clock, random, maxSyncMs }),
+      disk: new SimulatedFileSystem({ clock, random, maxSyncMs }),
       clock: new ProcessClock(this.clock),
       life: 0,
       server: undefined,
@@ -116,7 +146,13 @@ export class SimulatedCluster {
       lastFullLife: 0,
       lastFailedLife: 0,
       losesUnsynced: false,
+      hasWrittenAll: true,
     };
+    // The data directories exist beforehand, like mounted volumes.
+    for (const path of this.dataDirectoriesOf(node)) node.disk.makeDirectory(path);
+    node.disk.syncDirectory(this.#directory(node));
+    node.disk.syncDirectory('/');
+    return node;
   }
 
   get hosts(): string[] {
@@ -133,30 +169,52 @@ export class SimulatedCluster {
     this.#options.trace?.(`${this.clock.monotonicMs().toFixed(2).padStart(10)} ${what}`);
   }
 
+  // The process holds the lock of a directory, so two clusters must not have the same one.
   #directory(node: SimulatedNode): string {
-    return `/simulated-${this.clusterId}/${node.host}`;
+    return `/simulated-${this.clusterId}-${node.host}`;
+  }
+
+  #directoryProperties(node: SimulatedNode): [name: string, paths: string[]][] {
+    const layout = DISK_LAYOUTS[(node.isBroker && this.#options.diskLayout) || 'one directory'];
+    return Object.entries(layout).map(([name, names]) => [
+      name,
+      names.map((each) => `${this.#directory(node)}/${each}`),
+    ]);
+  }
+
+  dataDirectoriesOf(node: SimulatedNode): string[] {
+    return this.#directoryProperties(node).flatMap(([, paths]) => paths);
+  }
+
+  metadataDirectoryOf(node: SimulatedNode): string {
+    return `${this.#directory(node)}/data/__cluster_metadata-0`;
   }
 
   /** The names of the metadata snapshots on a node's disk, without the empty one with which each log begins. */
   snapshotsOf(node: SimulatedNode): string[] {
-    const names = node.disk.list(`${this.#directory(node)}/__cluster_metadata-0`);
+    const names = node.disk.list(this.metadataDirectoryOf(node));
     return names.filter((name) => name.endsWith('.checkpoint') && !/^0+-/.test(name));
   }
 
   #properties(node: SimulatedNode): Map<string, string> {
-    const replicas = String(Math.min(3, this.nodes.length));
+    const replicas = String(Math.min(3, this.brokers.length));
+    const { host, isBroker, isController } = node;
+    const listeners = [
+      isBroker && `PLAINTEXT://${host}:${BROKER_PORT}`,
+      isController && `CONTROLLER://${host}:${CONTROLLER_PORT}`,
+    ];
     return new Map(
       Object.entries({
         'node.id': String(node.id),
-        'process.roles': 'broker,controller',
-        'log.dirs': this.#directory(node),
-        listeners: `PLAINTEXT://${node.host}:${BROKER_PORT},CONTROLLER://${node.host}:${CONTROLLER_PORT}`,
+        'process.roles': [isBroker && 'broker', isController && 'controller'].filter(Boolean).join(),
+        ...Object.fromEntries(this.#directoryProperties(node).map(([name, paths]) => [name, paths.join()])),
+        listeners: listeners.filter(Boolean).join(),
         'controller.listener.names': 'CONTROLLER',
-        'controller.quorum.bootstrap.servers': this.hosts.map((host) => `${host}:${CONTROLLER_PORT}`).join(','),
+        'controller.quorum.bootstrap.servers': this.controllers.map((each) => `${each.host}:${CONTROLLER_PORT}`).join(),
         'default.replication.factor': replicas,
         'offsets.topic.replication.factor': replicas,
         'offsets.topic.num.partitions': '1',
-        'min.insync.replicas': String(Math.min(2, this.nodes.length)),
+        'min.insync.replicas': String(Math.min(2, this.brokers.length)),
         'auto.create.topics.enable': 'false',
         // These times are short, so that a failover takes few events. The backoffs are longer, so that idle nodes send few
         // requests.
@@ -167,7 +225,7 @@ export class SimulatedCluster {
         'controller.quorum.fetch.timeout.ms': '1200',
         'controller.quorum.request.timeout.ms': '1200',
         'controller.quorum.retry.backoff.ms': '200',
-        'replica.lag.time.max.ms': String(REPLICA_LAG_TIME_MAX_MS),
+        'replica.lag.time.max.ms': '1200',
         'replica.fetch.backoff.ms': '200',
         'group.initial.rebalance.delay.ms': '0',
         'log.initial.task.delay.ms': '1000',
@@ -190,9 +248,12 @@ export class SimulatedCluster {
   }
 
   #logger(node: SimulatedNode, clock: ProcessClock): Logger {
+    const flood = new LogFloodCheck();
     const traceLine = (level: string, message: string): void => {
       if (clock.isDead) return;
       this.onLog?.(message);
+      if (level !== 'info' && flood.add(message, clock.monotonicMs()))
+        this.fail(`${node.host} floods its log`, message);
       this.trace(`${node.host} ${level} ${message}`);
     };
     return {
@@ -213,11 +274,20 @@ export class SimulatedCluster {
     );
   }
 
+  // Each data directory may be a volume of its own.
+  #chooseFaultyPath(node: SimulatedNode): void {
+    const { disk } = node;
+    if (!disk.isFull && disk.failure === undefined)
+      disk.faultyPath = (this.random.int(2) === 0 && this.dataDirectoriesOf(node)[1]) || '';
+    node.hasWrittenAll = false;
+  }
+
   /** Makes the node's disk full: no more data can be written. */
   fillDisk(node: SimulatedNode): void {
+    this.#chooseFaultyPath(node);
     node.disk.isFull = true;
     node.lastFullLife = node.life;
-    this.trace(`the disk of ${node.host} is full`);
+    this.trace(`the disk of ${node.host} is full ${node.disk.faultyPath}`);
   }
 
   emptyDisk(node: SimulatedNode): void {
@@ -226,10 +296,11 @@ export class SimulatedCluster {
     this.trace(`the disk of ${node.host} has space again`);
   }
 
-  /** Lets the node's disk answer with EIO, either once or until the process has ended. The process must end soon. */
+  /** Lets the node's disk answer with EIO, either once or until the process has ended. The process must end soon, or take that directory offline. */
   breakDisk(node: SimulatedNode, isPermanent: boolean, losesUnsynced: boolean): void {
     const { disk, life } = node;
-    this.trace(`the disk of ${node.host} fails`);
+    this.#chooseFaultyPath(node);
+    this.trace(`the disk of ${node.host} fails ${disk.faultyPath}`);
     node.losesUnsynced = losesUnsynced;
     disk.failure = 'EIO';
     disk.onFailure = () => {
@@ -238,7 +309,8 @@ export class SimulatedCluster {
       node.lastFailedLife = life;
       this.trace(`${node.host} gets an error from its disk`);
       this.clock.schedule(MAX_END_MS, () => {
-        if (node.life === life && node.isRunning)
+        const isOffline = node.server?.internals.logManager.hasOfflineDirectories === true;
+        if (node.life === life && node.isRunning && !isOffline && node.clock.resumedMs === 0 && !node.clock.isPaused)
           this.fail(`${node.host} still runs`, new Error('its disk has failed'));
       });
     };
@@ -276,26 +348,23 @@ export class SimulatedCluster {
     this.internet.setUp(node.host);
     this.trace(`${node.host} starts (life ${life})`);
     const process = { host: node.host, clock };
-    const { nodes } = this;
+    const { directoryId } = node;
+    const initialControllers = this.controllers.map((each) => {
+      return { id: each.id, host: each.host, port: CONTROLLER_PORT, directoryId: each.directoryId };
+    });
+    const totalBytes = this.#options.hasSmallDisks === true ? SMALL_DISK_BYTES : DISK_BYTES;
     const started = BrokerServer.start({
       properties: this.#properties(node),
       clusterId: this.clusterId,
-      ...(nodes.length === 1
-        ? { directoryId: node.directoryId }
-        : {
-            initialControllers: nodes.map(({ id, host, directoryId }) => {
-              return { id, host, port: CONTROLLER_PORT, directoryId };
-            }),
-          }),
+      ...(node.isController && this.nodes.length > 1 ? { initialControllers } : { directoryId }),
       environment: {
         clock,
-        random: this.#fork(),
+        random: this.forkRandom(),
         fileSystem: node.disk,
-        ...(this.#defersDirectories && { maxEagerLogs: 0 }),
         logger: this.#logger(node, clock),
         connector: this.internet.connectorOf(process),
         listen: this.internet.listenOf(process),
-        diskSpace: () => ({ totalBytes: DISK_BYTES, usableBytes: DISK_BYTES }),
+        diskSpace: (path) => ({ totalBytes, usableBytes: node.disk.isFullAt(path) ? 0 : totalBytes }),
         ...this.#options.environment,
       },
       onOpened: (server) => {
@@ -372,7 +441,7 @@ export class SimulatedCluster {
   /** Stops a process cleanly, which takes a while. */
   close(node: SimulatedNode): void {
     const { server, clock } = node;
-    if (server === undefined || node.isClosing) return;
+    if (server === undefined || node.isClosing || clock.isPaused) return;
     node.isClosing = true;
     this.trace(`${node.host} closes`);
     server.close().then(

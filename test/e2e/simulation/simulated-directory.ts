@@ -1,10 +1,17 @@
+import { getOrInsert } from '../../../src/common/base/get-or-insert.ts';
 import type { Random } from '../../../src/common/base/random.ts';
 import { IS_WINDOWS, withSlashes } from '../../support/system.ts';
 import type { SimulatedFile } from './simulated-file.ts';
 
+const MAX_CACHED_PATHS = 10_000;
+const namesByPath = new Map<string, readonly string[]>();
+
 /** The names in a path on a simulated disk, which has no drives and only one separator. */
-export function namesOf(path: string): string[] {
-  return (IS_WINDOWS ? withSlashes(path).replace(/^[a-z]:/i, '') : path).split('/').filter((name) => name !== '');
+export function namesOf(path: string): readonly string[] {
+  if (namesByPath.size > MAX_CACHED_PATHS) namesByPath.clear();
+  return getOrInsert(namesByPath, path, () =>
+    (IS_WINDOWS ? withSlashes(path).replace(/^[a-z]:/i, '') : path).split('/').filter((name) => name !== ''),
+  );
 }
 
 export type Entry = SimulatedFile | SimulatedDirectory;

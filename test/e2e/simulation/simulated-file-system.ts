@@ -1,11 +1,13 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { Clock } from '../../../src/common/base/clock.ts';
 import type { Random } from '../../../src/common/base/random.ts';
 import { FileInUseError, type FileLock } from '../../../src/common/base/system/files/file-lock.ts';
 import type { FileHandle, FileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { LOG_SUFFIX, SWAP_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
+import { type Entry, namesOf, SimulatedDirectory } from './simulated-directory.ts';
 import { SimulatedFile } from './simulated-file.ts';
-import { nameOf, SimulatedNames } from './simulated-names.ts';
+
+const BLOCK_BYTES = 4096;
 
 function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code, path });
@@ -21,10 +23,10 @@ export interface SimulatedDiskOptions {
 
 /**
  * A disk in memory. On {@link crash} it loses its unsynced data. Each file loses all changes since its last sync, or the
- * last part of them, as if the page cache had begun to write back. For file names see {@link SimulatedNames}.
+ * last part of them, as if the page cache had begun to write back. For file names see {@link SimulatedDirectory}.
  */
 export class SimulatedFileSystem implements FileSystem {
-  readonly #names = new SimulatedNames<SimulatedFile>();
+  #root = new SimulatedDirectory();
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #maxSyncMs: number;
@@ -38,6 +40,12 @@ export class SimulatedFileSystem implements FileSystem {
   onFailure: (() => void) | undefined;
   /** While true, files cannot grow, and new files stay empty (ENOSPC). */
   isFull = false;
+  /** The space that the removal of a broker's reserve has left on a full disk. Other processes take all other space. */
+  #spareBytes = 0;
+  /** {@link failure} and {@link isFull} apply to the paths that begin with this text. */
+  faultyPath = '';
+  /** Called before each change of a name or a length, and before each sync of a directory. */
+  onStep: ((path: string) => void) | undefined;
   #writesLeft = Number.POSITIVE_INFINITY;
   #onDeath: () => void = () => {};
   /** The number of compacted segments in each directory that have replaced others. */
@@ -82,30 +90,60 @@ export class SimulatedFileSystem implements FileSystem {
   /** The machine stops: unsynced data and names are lost, and open files are closed. */
   crash(): void {
     this.kill();
-    this.#names.loseUnsynced(this.#random);
-    for (const file of this.#names.files.values()) file.loseUnsynced(this.#random);
+    this.#root = this.#root.copy(this.#random);
+  }
+
+  /** Another disk with what a kill would leave of this one now, or a power failure. */
+  copy(clock: Clock, random: Random, isPowerFailure: boolean): SimulatedFileSystem {
+    const copy = new SimulatedFileSystem({ clock, random });
+    copy.#root = this.#root.copy(isPowerFailure ? random : undefined);
+    return copy;
+  }
+
+  /** The synced content of the files that a directory has in any case after a power failure, by name. */
+  durableFiles(path: string): Map<string, Buffer> {
+    const directory = this.#find(namesOf(path), 'durable');
+    const entries = directory instanceof SimulatedDirectory ? [...directory.durable] : [];
+    return new Map(entries.flatMap(([name, entry]) => (entry instanceof SimulatedFile ? [[name, entry.durable]] : [])));
   }
 
   /** The process stops and the machine runs on: no data is lost, and open files are closed. */
   kill(): void {
     this.#life++;
-    for (const file of this.#names.files.values()) file.keepUnsynced();
+    for (const file of this.#root.files()) file.keepUnsynced();
     this.#writesLeft = Number.POSITIVE_INFINITY;
   }
 
   /** Flips a bit on the disk. */
   flipBit(path: string, position: number, bit: number): void {
-    const file = this.#get(path);
-    for (const bytes of [file.content, file.durable]) {
-      const before = bytes[position];
-      if (before !== undefined) bytes[position] = before ^ (1 << bit);
-    }
+    this.#get(path).flipBit(position, bit);
+  }
+
+  #find(names: readonly string[], state: 'entries' | 'durable' = 'entries'): Entry | undefined {
+    let entry: Entry | undefined = this.#root;
+    for (const name of names) entry = entry instanceof SimulatedDirectory ? entry[state].get(name) : undefined;
+    return entry;
   }
 
   #get(path: string): SimulatedFile {
-    const file = this.#names.files.get(nameOf(path));
-    if (file === undefined) throw systemError('ENOENT', path);
-    return file;
+    const file = this.#find(namesOf(path));
+    if (file instanceof SimulatedFile) return file;
+    throw systemError('ENOENT', path);
+  }
+
+  #directory(path: string): SimulatedDirectory {
+    const directory = this.#find(namesOf(path));
+    if (directory instanceof SimulatedDirectory) return directory;
+    throw systemError('ENOENT', path);
+  }
+
+  #put(path: string, entry: Entry | undefined): void {
+    this.onStep?.(path);
+    this.#directory(dirname(path)).change([basename(path), entry]);
+  }
+
+  isFullAt(path: string): boolean {
+    return this.isFull && path.startsWith(this.faultyPath);
   }
 
   #checkFailure(path: string): void {
@@ -114,7 +152,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   #failureOf(path: string): Error | undefined {
-    if (this.failure === undefined) return undefined;
+    if (this.failure === undefined || !path.startsWith(this.faultyPath)) return undefined;
     const error = systemError(this.failure, path);
     this.onFailure?.();
     return error;
@@ -131,20 +169,22 @@ export class SimulatedFileSystem implements FileSystem {
   // space left.
   #checkSpace(path: string, file: SimulatedFile, chunks: readonly Uint8Array[], position: number): void {
     const bytes = Buffer.concat(chunks);
-    if (position + bytes.length <= file.writtenLength || this.#random.int(4) === 0) return;
+    const newBytes = Math.max(0, position + bytes.length - file.writtenLength);
+    if (newBytes <= this.#spareBytes) {
+      this.#spareBytes -= newBytes;
+      return;
+    }
+    if (newBytes < BLOCK_BYTES && this.#random.int(4) === 0) return;
     file.write(bytes.subarray(0, Math.max(file.writtenLength - position, this.#random.int(bytes.length))), position);
     throw systemError('ENOSPC', path);
   }
 
   open(path: string, mode: 'read' | 'write'): FileHandle {
-    let file = this.#names.files.get(nameOf(path));
-    if (file === undefined) {
-      if (mode === 'read') throw systemError('ENOENT', path);
+    if (mode === 'write' && !this.exists(path)) {
       this.#checkFailure(path);
-      file = new SimulatedFile(0o644, this.#clock);
-      this.#names.put(nameOf(path), file);
+      this.#put(path, new SimulatedFile(0o644, this.#clock));
     }
-    return this.#handle(path, file);
+    return this.#handle(path, this.#get(path));
   }
 
   #handle(path: string, file: SimulatedFile): FileHandle {
@@ -163,7 +203,7 @@ export class SimulatedFileSystem implements FileSystem {
         check();
         this.#checkFailure(path);
         const isLast = this.#isLastWrite(path);
-        if (this.isFull && !isLast) this.#checkSpace(path, file, chunks, position);
+        if (this.isFullAt(path) && !isLast) this.#checkSpace(path, file, chunks, position);
         let at = position;
         for (const chunk of chunks) {
           file.write(isLast ? chunk.subarray(0, this.#random.int(chunk.length + 1)) : chunk, at);
@@ -175,6 +215,7 @@ export class SimulatedFileSystem implements FileSystem {
       truncate: (sizeBytes) => {
         check();
         if (this.#isLastWrite(path)) this.#die(path);
+        this.onStep?.(path);
         file.resize(sizeBytes);
       },
       sizeBytes: () => {
@@ -207,22 +248,15 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   exists(path: string): boolean {
-    return this.#names.files.has(nameOf(path)) || this.isDirectory(path);
+    return this.#find(namesOf(path)) !== undefined;
   }
 
   list(directory: string): string[] {
-    if (!this.isDirectory(directory)) throw systemError('ENOENT', directory);
-    const prefix = directory.endsWith('/') ? nameOf(directory) : `${nameOf(directory)}/`;
-    const names = new Set<string>();
-    for (const path of [...this.#names.files.keys(), ...this.#names.directories]) {
-      if (path.startsWith(prefix) && path.length > prefix.length)
-        names.add(path.slice(prefix.length).split('/', 1)[0] ?? '');
-    }
-    return [...names].sort();
+    return [...this.#directory(directory).entries.keys()].sort();
   }
 
   isDirectory(path: string): boolean {
-    return this.#names.directories.has(nameOf(path));
+    return this.#find(namesOf(path)) instanceof SimulatedDirectory;
   }
 
   fileSizeBytes(path: string): number {
@@ -248,22 +282,30 @@ export class SimulatedFileSystem implements FileSystem {
   writeFileAtomically(path: string, data: string | Uint8Array, fileMode = 0o644): void {
     this.#checkFailure(path);
     if (this.#isLastWrite(path)) this.#die(path);
-    if (this.isFull && data.length > 0) throw systemError('ENOSPC', path);
+    if (this.isFullAt(path) && data.length > this.#spareBytes) throw systemError('ENOSPC', path);
     this.syncCount++;
     const file = new SimulatedFile(fileMode, this.#clock);
     file.write(typeof data === 'string' ? Buffer.from(data) : data, 0);
     file.sync();
-    this.#names.put(nameOf(path), file);
+    this.#put(path, file);
     this.syncDirectory(dirname(path));
   }
 
   makeDirectory(path: string): void {
-    this.#names.makeDirectory(nameOf(path));
+    if (this.isDirectory(path)) return;
+    this.makeDirectory(dirname(path));
+    this.#put(path, new SimulatedDirectory());
   }
 
   rename(from: string, to: string): void {
     if (this.#isLastWrite(from)) this.#die(from);
-    if (!this.#names.rename(nameOf(from), nameOf(to))) throw systemError('ENOENT', from);
+    const entry = this.#find(namesOf(from));
+    if (entry === undefined) throw systemError('ENOENT', from);
+    if (this.isDirectory(to) && this.list(to).length > 0) throw systemError('ENOTEMPTY', to);
+    const [source, target] = [this.#directory(dirname(from)), this.#directory(dirname(to))];
+    this.onStep?.(to);
+    if (source !== target) source.change([basename(from), undefined]);
+    target.change(...(source === target ? [[basename(from), undefined] as const] : []), [basename(to), entry]);
     if (!to.endsWith(LOG_SUFFIX + SWAP_SUFFIX)) return;
     const directory = dirname(to);
     this.swapCounts.set(directory, (this.swapCounts.get(directory) ?? 0) + 1);
@@ -271,7 +313,10 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   remove(path: string): void {
-    this.#names.remove(nameOf(path));
+    const file = this.#find(namesOf(path));
+    if (!(file instanceof SimulatedFile)) return;
+    if (basename(path) === '.reserve') this.#spareBytes = file.length;
+    this.#put(path, undefined);
   }
 
   isLink(): boolean {
@@ -279,7 +324,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   removeDirectory(path: string): void {
-    if (this.isDirectory(path) && this.list(path).length === 0) this.#names.removeDirectory(nameOf(path));
+    if (this.isDirectory(path) && this.list(path).length === 0) this.#put(path, undefined);
   }
 
   lock(path: string): FileLock {
@@ -296,13 +341,14 @@ export class SimulatedFileSystem implements FileSystem {
 
   lockExisting(path: string): FileLock {
     const life = this.#life;
-    if (this.#locks.get(nameOf(path)) === life) throw new FileInUseError(path, 'this process');
+    const key = namesOf(path).join('/');
+    if (this.#locks.get(key) === life) throw new FileInUseError(path, 'this process');
     this.open(path, 'write').close();
-    this.#locks.set(nameOf(path), life);
+    this.#locks.set(key, life);
     return {
       unenforcedReason: undefined,
       release: () => {
-        if (life === this.#life) this.#locks.delete(nameOf(path));
+        if (life === this.#life) this.#locks.delete(key);
       },
     };
   }
@@ -310,12 +356,13 @@ export class SimulatedFileSystem implements FileSystem {
   syncDirectory(path: string): void {
     this.#checkFailure(path);
     if (this.#isLastWrite(path)) this.#die(path);
-    this.#names.sync(nameOf(path));
+    this.onStep?.(path);
+    this.#directory(path).beginSync()();
   }
 
   syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
     const life = this.#life;
-    const endSync = this.#names.beginSync(nameOf(path));
+    const endSync = this.#directory(path).beginSync();
     this.#clock.schedule(this.#random.float() * this.#maxSyncMs, () => {
       if (life !== this.#life) return;
       const error = this.#failureOf(path);

@@ -33,8 +33,32 @@ export class SimulatedFile {
     return this.content.subarray(0, this.length);
   }
 
-  write(chunk: Uint8Array, position: number): void {
+  /** The length of the content that a sync or a copy refers to. */
+  #sharedLength = 0;
+
+  #share(): Buffer {
+    const bytes = this.content.subarray(0, Math.min(this.length, this.writtenLength));
+    this.#sharedLength = Math.max(this.#sharedLength, bytes.length);
+    return bytes;
+  }
+
+  #prepareChangeAt(position: number): void {
     this.#touch();
+    if (position >= this.#sharedLength) return;
+    this.content = Buffer.from(this.content);
+    this.#sharedLength = 0;
+  }
+
+  flipBit(position: number, bit: number): void {
+    [this.content, this.durable] = [Buffer.from(this.content), Buffer.from(this.durable)];
+    for (const bytes of [this.content, this.durable]) {
+      const before = bytes[position];
+      if (before !== undefined) bytes[position] = before ^ (1 << bit);
+    }
+  }
+
+  write(chunk: Uint8Array, position: number): void {
+    this.#prepareChangeAt(position);
     const end = position + chunk.length;
     if (end > this.content.length) {
       const larger = Buffer.alloc(Math.max(end, this.content.length * 2));
@@ -56,7 +80,7 @@ export class SimulatedFile {
   }
 
   resize(length: number): void {
-    this.#touch();
+    this.#prepareChangeAt(length);
     if (length < this.content.length) this.content.fill(0, length);
     if (length < this.length) {
       this.#cutTo = Math.min(this.#cutTo, length);
@@ -89,8 +113,10 @@ export class SimulatedFile {
 
   /** Begins a sync of the current content. The returned function ends it: then the content is on the disk. */
   beginSync(): () => void {
-    const bytes = Buffer.from(this.bytes());
-    if (this.#lostFrom < this.#lostTo) bytes.fill(0, this.#lostFrom, this.#lostTo);
+    const isLost = this.#lostFrom < this.#lostTo;
+    const bytes = isLost
+      ? Buffer.from(this.bytes()).fill(0, this.#lostFrom, Math.min(this.#lostTo, this.bytes().length))
+      : this.#share();
     const { length } = this;
     const cutCount = this.#cutCount;
     const number = ++this.#syncsBegun;
@@ -112,29 +138,33 @@ export class SimulatedFile {
     this.#lostTo = 0;
   }
 
-  /** The machine has stopped. The synced content is left, and perhaps a part of the later writes. */
-  loseUnsynced(random: Random): void {
-    const kept = random.int(3) === 0 ? this.#partlyWritten(random) : Buffer.from(this.durable);
-    this.#lostTo = 0;
-    this.#cutTo = Number.POSITIVE_INFINITY;
-    this.content = kept;
-    this.writtenLength = kept.length;
-    this.length = Math.max(kept.length, this.durableLength);
-    this.durable = Buffer.from(kept);
-    this.durableLength = this.length;
+  /** A synced copy. With `powerFailure`, it has the synced content, and perhaps a part of the later writes. */
+  copy(powerFailure?: Random): SimulatedFile {
+    const copy = new SimulatedFile(this.mode, this.#clock);
+    const kept = powerFailure && (powerFailure.int(3) === 0 ? this.#partlyWritten(powerFailure) : this.durable);
+    copy.content = kept ?? this.#share();
+    copy.length = kept === undefined ? this.length : Math.max(kept.length, this.durableLength);
+    copy.writtenLength = kept?.length ?? this.writtenLength;
+    copy.durable = copy.#share();
+    copy.durableLength = copy.length;
+    copy.modifiedMs = this.modifiedMs;
+    return copy;
   }
 
   // Returns the file as it is when the page cache wrote back the first part of the new bytes. Bytes that were truncated do
   // not come back.
   #partlyWritten(random: Random): Buffer {
-    const now = this.bytes();
+    const now = this.#share();
     const { durable } = this;
     const from = Math.min(durable.length, this.#cutTo);
-    if (now.length <= from) return Buffer.from(durable);
+    if (now.length <= from) return durable;
     const extra = random.int(now.length - from + 1);
     const kept = Buffer.concat([durable.subarray(0, from), now.subarray(from, from + extra)]);
     // The disk may have the new length of the file, but zeros instead of its new bytes.
-    if (random.int(2) === 0) kept.fill(0, from + random.int(extra + 1));
+    const zerosFrom = from + random.int(extra + 1);
+    // Pages are written in any order, so other new bytes may follow the zeros.
+    const zerosTo = [zerosFrom, kept.length, zerosFrom + random.int(kept.length - zerosFrom + 1)][random.int(3)];
+    kept.fill(0, zerosFrom, zerosTo);
     return kept;
   }
 }

@@ -13,6 +13,13 @@ export interface LinkConditions {
   readonly stallMs: number;
 }
 
+/** Half of the requests or responses of these APIs take up to `maxDelayMs` longer, so that others overtake them. */
+export interface SlowApis {
+  readonly apiKeys: readonly number[];
+  readonly delaysRequests: boolean;
+  readonly maxDelayMs: number;
+}
+
 export const CALM_LINKS: LinkConditions = { minDelayMs: 0.1, maxDelayMs: 2, stallChance: 0, stallMs: 0 };
 
 /** A process that can use the simulated network. */
@@ -58,6 +65,7 @@ export class SimulatedSocket extends Duplex implements AcceptedStream {
   #isReading = true;
   #received: Uint8Array[] = [];
   #hasEnded = false;
+  apiKey: number | undefined;
 
   constructor(network: SimulatedInternet, process: SimulatedProcess, localPort: number, host: string, port: number) {
     super();
@@ -102,8 +110,15 @@ export class SimulatedSocket extends Duplex implements AcceptedStream {
     const { clock } = this.#network;
     const nowMs = clock.monotonicMs();
     // A stream keeps its order: later data never arrives earlier.
-    this.#arrivesAtMs = Math.max(this.#arrivesAtMs, nowMs + this.#network.delayMs());
+    this.#arrivesAtMs = Math.max(this.#arrivesAtMs, nowMs + this.#network.delayMs() + this.#apiDelayMs(segment));
     clock.schedule(this.#arrivesAtMs - nowMs, () => this.#arrive(segment));
+  }
+
+  // A request begins with its size and its API key. A response belongs to the last request of the other side.
+  #apiDelayMs({ chunks: [first] }: Segment): number {
+    const isClient = this.localPort >= FIRST_EPHEMERAL_PORT;
+    if (isClient && first !== undefined) this.apiKey = first[5];
+    return this.#network.apiDelayMs(isClient ? this.apiKey : this.peer?.apiKey, isClient);
   }
 
   #arrive(segment: Segment): void {
@@ -227,6 +242,7 @@ export class SimulatedInternet {
   readonly clock: SimulatedClock;
   readonly #random: Random;
   conditions: LinkConditions = CALM_LINKS;
+  slowApis: SlowApis | undefined;
   readonly #ports = new Map<string, BoundPort>();
   readonly #sockets = new Set<SimulatedSocket>();
   readonly #cuts = new Set<string>();
@@ -244,6 +260,12 @@ export class SimulatedInternet {
     const { minDelayMs, maxDelayMs, stallChance, stallMs } = this.conditions;
     const delayMs = minDelayMs + this.#random.float() * (maxDelayMs - minDelayMs);
     return stallChance > 0 && this.#random.float() < stallChance ? delayMs + stallMs : delayMs;
+  }
+
+  apiDelayMs(apiKey: number | undefined, isRequest: boolean): number {
+    const slow = this.slowApis;
+    const isSlow = slow?.delaysRequests === isRequest && slow.apiKeys.includes(apiKey ?? -1);
+    return isSlow ? this.#random.int(2) * this.#random.int(slow.maxDelayMs) : 0;
   }
 
   /** The position at which a piece is split in two; 0 = it stays whole. */

@@ -10,6 +10,11 @@ export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
+/** Like {@link turn}, without the cost of the event loop. Node runs a tick that a microtask has queued after the last microtask. */
+function afterMicrotasks(): Promise<void> {
+  return new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
+}
+
 /** Moves the clock of a cluster from event to event, and runs the checks of a scenario after each. */
 export class Timeline {
   readonly #cluster: SimulatedCluster;
@@ -29,7 +34,7 @@ export class Timeline {
     const { clock, failures, nodes } = this.#cluster;
     const beforeMs = clock.monotonicMs();
     if (!clock.step(untilMs)) return false;
-    await turn();
+    await afterMicrotasks();
     this.events++;
     this.#eventsAtOnce = clock.monotonicMs() === beforeMs ? this.#eventsAtOnce + 1 : 0;
     if (this.#eventsAtOnce > MAX_EVENTS_AT_ONCE) throw new Error(`endless events at ${beforeMs} ms`);

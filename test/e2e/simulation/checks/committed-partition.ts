@@ -159,11 +159,12 @@ export class CommittedPartition {
   /** Describes a batch that a read_committed consumer of this replica would get wrong; undefined when there is none. */
   wrongOutcome(log: PartitionLog): string | undefined {
     if (this.#marked.size === 0) return undefined;
-    const { logStartOffset, lastStableOffset } = log;
+    const { logStartOffset } = log;
+    const lastStableOffset = Math.min(log.readCommittedEndOffset(logStartOffset), this.endOffset);
     const records = Buffer.concat([...batchesOf(log, logStartOffset, lastStableOffset)].map(([, bytes]) => bytes));
     for (const [bytes, outcome] of readCommitted(records, log.abortedTransactions(logStartOffset, lastStableOffset))) {
       const kind = this.kindAt(batch.baseOffset(bytes, 0));
-      if (kind !== outcome && batch.recordCount(bytes, 0) > 0)
+      if (kind !== outcome && kind !== 'open' && batch.recordCount(bytes, 0) > 0)
         return `shows ${describeBatch(bytes)} as ${outcome}, but it is ${kind}`;
     }
     return undefined;
@@ -213,6 +214,11 @@ export class CommittedPartition {
       if (problem !== undefined) return problem;
     }
     return this.missing(next, to, damage);
+  }
+
+  /** False when the log has damage, found or not, or may get deleted damage back. */
+  isWhole(log: PartitionLog): boolean {
+    return !this.isDoomed && (this.damage ?? this.#deletedDamage) === undefined && log.corruptions.length === 0;
   }
 
   /** Tells whether a log may end before `end`, because the missing records were damaged on its disk. */
@@ -299,20 +305,30 @@ export class CommittedPartition {
   /**
    * Describes a record that compaction removed too early; undefined when there is none. `before` and `after` are the
    * records before and after the compaction. It must leave all records from `activeOffset` on. It may remove a tombstone
-   * only after its delete horizon, and only when no older record of the key is left. A marker outlives its records.
+   * only after its delete horizon.
    */
   tooEarly(before: HeldRecords, after: HeldRecords, activeOffset: number, nowMs: number): string | undefined {
     for (const [offset, horizonMs] of before) {
       const record = this.#records.get(offset);
       if (after.has(offset) || record === undefined) continue;
       if (offset >= activeOffset) return `lost ${record.text} at ${offset} from its active segment`;
-      if (this.#marked.get(offset)?.some((other) => after.has(other)))
-        return `lost the marker at ${offset} before its records`;
       if (!record.isTombstone || this.#newest.get(record.key) !== offset) continue;
       if (horizonMs === undefined || horizonMs > nowMs) return `lost the tombstone ${record.text} too early`;
+    }
+    return this.deletionProblem(before, after);
+  }
+
+  /** Describes a tombstone or marker that compaction has removed, although a record that it deletes or ends is left. */
+  deletionProblem(before: HeldRecords, after: HeldRecords): string | undefined {
+    for (const offset of before.keys()) {
+      const record = this.#records.get(offset);
+      if (after.has(offset) || record === undefined) continue;
+      if (this.#marked.get(offset)?.some((other) => after.has(other)))
+        return `lost the marker at ${offset} before its records`;
+      if (!record.isTombstone || record.kind !== 'committed') continue;
       for (const other of after.keys()) {
         const older = this.#records.get(other);
-        if (other < offset && older?.key === record.key && older.kind === 'committed')
+        if (other < offset && older?.key === record.key && older.kind === 'committed' && !older.isTombstone)
           return `brought ${older.text} back, because ${record.text} is gone`;
       }
     }

@@ -1,75 +1,32 @@
-import type { SimulatedNode } from '../simulated-cluster.ts';
-import type { CommittedPartition } from './committed-partition.ts';
+import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
+import type { CommittedPartition, HeldRecords } from './committed-partition.ts';
 
-/** The committed records that a replica had when its process ended. End offsets are exclusive. */
-interface KeptLog {
+/** The committed records that a replica has on its disk. End offsets are exclusive. */
+export interface KeptLog {
   readonly topic: string;
+  readonly topicId: string;
   readonly partition: number;
   readonly committed: CommittedPartition;
   /** The log start offset: earlier records were deleted. */
   readonly start: number;
   /** The end of the committed records in the log. */
-  end: number;
+  readonly end: number;
   /** The end of the records that were certainly synced. */
   readonly syncedEnd: number;
 }
 
-/** Remembers the committed records in the logs of stopped nodes. The next start of a node must find them again. */
-export class KeptLogs {
-  readonly #nodes = new Map<number, Map<string, KeptLog>>();
-  /** The number of compacted logs that were recovered after a kill or a power failure. */
-  recoveredCompactedLogs = 0;
+export function afterPowerFailure(kept: KeptLog): KeptLog {
+  return { ...kept, end: Math.min(kept.end, kept.syncedEnd) };
+}
 
-  /** Notes that the node's process ends. The caller then calls {@link add} for each replica that the node had opened. */
-  stopping(node: SimulatedNode): void {
-    const kept = this.#nodes.get(node.id) ?? new Map<string, KeptLog>();
-    this.#nodes.set(node.id, kept);
-    for (const [key, { topic, partition }] of kept) {
-      const log = node.server?.internals.logManager.get(topic, partition);
-      if (log === undefined || !key.startsWith(`${log.topicId}/`)) kept.delete(key);
-    }
-  }
-
-  add(node: SimulatedNode, topicId: string, log: KeptLog): void {
-    this.#nodes.get(node.id)?.set(`${topicId}/${log.partition}`, log);
-  }
-
-  remove(node: SimulatedNode, topicId: string, partition: number): void {
-    this.#nodes.get(node.id)?.delete(`${topicId}/${partition}`);
-  }
-
-  /** Notes that the node lost its unsynced data. */
-  loseUnsynced(node: SimulatedNode): void {
-    for (const log of this.#nodes.get(node.id)?.values() ?? []) log.end = Math.min(log.end, log.syncedEnd);
-  }
-
-  /**
-   * Checks the logs that a node has read from its disk, before it talks to other nodes. Throws an Error when records are
-   * missing or wrong.
-   */
-  check(node: SimulatedNode): void {
-    const kept = this.#nodes.get(node.id);
-    const logManager = node.server?.internals.logManager;
-    if (kept === undefined || logManager === undefined) return;
-    for (const [key, { topic, partition, committed, start, end }] of kept) {
-      const log = logManager.get(topic, partition);
-      if (committed.isDoomed || end <= start) continue;
-      const name = `${topic}-${partition} on ${node.host}`;
-      if (log === undefined || !key.startsWith(`${log.topicId}/`)) {
-        throw new Error(`${name} is not there after a start, but had the first ${end} committed records`);
-      }
-      if (committed.isSecret(log, node.clock.monotonicMs())) continue;
-      if (log.logEndOffset < end && !committed.mayEndBefore(log, end)) {
-        throw new Error(
-          `${name} ends at ${log.logEndOffset} after a start, but had the first ${end} committed records`,
-        );
-      }
-      const from = Math.max(log.logStartOffset, start);
-      const held = new Map();
-      const to = Math.min(end, log.logEndOffset);
-      const problem = from < to ? committed.difference(log, from, to, held) : undefined;
-      if (problem !== undefined) throw new Error(`${name}, which had the first ${end} committed records, ${problem}`);
-      if (committed.isCompacted && held.size < end - from && node.wasKilled) this.recoveredCompactedLogs++;
-    }
-  }
+/** Describes what is missing or wrong in a log that was just opened. Adds the records that it finds to `held`. */
+export function keptLogProblem(kept: KeptLog, log: PartitionLog | undefined, held: HeldRecords): string | undefined {
+  const { topicId, committed, start, end } = kept;
+  if (committed.isDoomed || end <= start) return undefined;
+  const had = `, but had the committed records from ${start} to ${end - 1}`;
+  if (log?.topicId !== topicId) return `is not there${had}`;
+  if (log.logStartOffset > start) return `starts at ${log.logStartOffset}${had}`;
+  if (log.logEndOffset < end && !committed.mayEndBefore(log, end)) return `ends at ${log.logEndOffset}${had}`;
+  const problem = committed.difference(log, start, Math.min(end, log.logEndOffset), held);
+  return problem && problem + had;
 }

@@ -4,11 +4,14 @@ import { decodeMetadataRecord } from '../../../../src/server/metadata/metadata-r
 import type { PartitionRegistration } from '../../../../src/server/metadata/partition-registration.ts';
 import { compareOffsetAndEpoch } from '../../../../src/server/raft/storage/snapshot-format.ts';
 import type { SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
+import { durableMetadataEnd, hasDurableVote } from './durable-quorum.ts';
+import type { PartitionOracle } from './oracle.ts';
 
 /** The state of a node's raft at the last check. A restarted node has a new one. */
 interface WatchedRaft {
   highWatermark: number;
   votedEpoch: number;
+  voterIds: readonly number[];
   /**
    * The end of the newest snapshot. The one at the start is not checked: the node may have died in the moment in which it
    * committed the records and took the snapshot.
@@ -22,6 +25,7 @@ interface WatchedRaft {
  */
 export class MetadataOracle {
   readonly #cluster: SimulatedCluster;
+  readonly #partitions: PartitionOracle;
   readonly #leaderOfEpoch = new Map<number, number>();
   readonly #watched = new WeakMap<object, WatchedRaft>();
   /** The id of the candidate that a node voted for, by `node/epoch`. */
@@ -31,8 +35,9 @@ export class MetadataOracle {
   #committedEnd = 0;
   #imageChecks = 0;
 
-  constructor(cluster: SimulatedCluster) {
+  constructor(cluster: SimulatedCluster, partitions: PartitionOracle) {
     this.#cluster = cluster;
+    this.#partitions = partitions;
   }
 
   get epochCount(): number {
@@ -59,6 +64,7 @@ export class MetadataOracle {
       );
     }
     watched.highWatermark = highWatermark;
+    if (highWatermark > this.#committedEnd && raft.isLeader) this.#checkCommit(node, raft, watched, highWatermark);
     this.#committedEnd = Math.max(this.#committedEnd, highWatermark);
     const snapshotEnd = raft.latestSnapshotId?.offset ?? 0;
     if (snapshotEnd > watched.snapshotEnd && snapshotEnd > this.#committedEnd) {
@@ -79,9 +85,39 @@ export class MetadataOracle {
     } else if (known !== id) throw new Error(`the quorum has two leaders in epoch ${epoch}: n${known} and ${host}`);
   }
 
+  // The voters may have changed in the same event, so a majority of the former ones also counts.
+  #checkCommit(leader: SimulatedNode, raft: SimulatedRaft, watched: WatchedRaft, highWatermark: number): void {
+    const cluster = this.#cluster;
+    const holders = cluster.controllers.filter((node) => durableMetadataEnd(cluster, node) >= highWatermark);
+    const isMajority = (ids: readonly number[]): boolean =>
+      holders.filter(({ id }) => ids.includes(id)).length > ids.length / 2;
+    const voterIds = raft.status.voters.map(({ id }) => id);
+    if (!isMajority(voterIds) && !isMajority(watched.voterIds)) {
+      throw new Error(
+        `${leader.host} commits the metadata before ${highWatermark}, which of the voters ${voterIds} only [${holders.map(({ id }) => id)}] have synced`,
+      );
+    }
+    watched.voterIds = voterIds;
+  }
+
+  // The leader holds the high watermark back for a replica that joins the ISR, unless the controller accepts a stale request.
+  #newcomerProblem(image: MetadataImage, topicId: string, index: number, id: number): string | undefined {
+    const { server, isReady } = this.#cluster.nodes[id - 1] ?? {};
+    const replica = server?.internals.replicaManager.get(image.topicById(topicId)?.name ?? '', index);
+    const isSameProcess =
+      isReady && server?.internals.loader.image.brokers.get(id)?.epoch === image.brokers.get(id)?.epoch;
+    const { endOffset, isDoomed, damage } = this.#partitions.committed(topicId, index);
+    if (!isSameProcess || replica?.topicId !== topicId || isDoomed || damage !== undefined) return undefined;
+    const { logEndOffset } = replica.log;
+    return logEndOffset < endOffset
+      ? `n${id} joins its ISR with ${logEndOffset} of ${endOffset} committed records`
+      : undefined;
+  }
+
   #watch(node: SimulatedNode, { raft, loader }: NonNullable<SimulatedNode['server']>['internals']): WatchedRaft {
     const watched = {
       highWatermark: -1,
+      voterIds: [],
       votedEpoch: raft.leaderAndEpoch.epoch,
       snapshotEnd: raft.latestSnapshotId?.offset ?? 0,
     };
@@ -90,7 +126,15 @@ export class MetadataOracle {
       for (const [topicId, partitions] of changes.partitions) {
         for (const [partition, before] of partitions) {
           const after = image.partition(topicId, partition);
-          const what = before && after ? problemOf(before, after) : undefined;
+          if (before === undefined || after === undefined) continue;
+          const isNewest = loader.lastAppliedOffset + 1 >= raft.logEndOffset && raft.isLeader;
+          // A replica that has lost its records may be elected, to hand the partition over.
+          const newcomer = isNewest
+            ? after.isr.find((id) => !before.isr.includes(id) && id !== after.leader)
+            : undefined;
+          const what =
+            problemOf(before, after) ??
+            (newcomer === undefined ? undefined : this.#newcomerProblem(image, topicId, partition, newcomer));
           if (what !== undefined) this.#cluster.fail(`${node.host}: ${topicId}-${partition}: ${what}`, undefined);
         }
       }
@@ -109,6 +153,8 @@ export class MetadataOracle {
       throw new Error(`${node.host} voted for n${known} and n${votedKey.id} in epoch ${epoch}`);
     if (watched.votedEpoch === epoch) return;
     watched.votedEpoch = epoch;
+    if (!node.clock.isDead && !hasDurableVote(this.#cluster, node, epoch, votedKey.id))
+      throw new Error(`${node.host} has not synced its vote for n${votedKey.id} in epoch ${epoch}`);
     const candidate = this.#cluster.nodes.find(({ id }) => id === votedKey.id)?.server?.internals.raft;
     // The log of a candidate does not change during its epoch.
     if (candidate?.status.state !== 'Candidate' || candidate.leaderAndEpoch.epoch !== epoch) return;

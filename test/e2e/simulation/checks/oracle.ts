@@ -1,11 +1,13 @@
+import type { Random } from '../../../../src/common/base/random.ts';
 import { forEachRecord } from '../../../../src/common/records/record-cursor.ts';
 import type { Partition } from '../../../../src/server/broker/partitions/partition.ts';
 import { originOf, textAt } from '../clients/simulated-record.ts';
 import type { ClusterObserver, SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 import { TransactionLedger } from '../transactions/ledger.ts';
 import { batchesOf, CommittedPartition, type DamagedRecords, type HeldRecords } from './committed-partition.ts';
-import { KeptLogs } from './durability.ts';
+import { afterPowerFailure, type KeptLog, keptLogProblem } from './durability.ts';
 import { Promptness } from './promptness.ts';
+import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
 
 /** The state of a replica at the last check. A restarted broker has new ones. */
 interface WatchedReplica {
@@ -39,7 +41,11 @@ export class PartitionOracle implements ClusterObserver {
   readonly #watched = new WeakMap<Partition, WatchedReplica>();
   readonly #compactedTopics = new Set(['__consumer_offsets', '__transaction_state']);
   readonly transactions = new TransactionLedger();
-  readonly #keptLogs = new KeptLogs();
+  /** The committed records in the logs of each node when its last process ended. The next start must find them again. */
+  readonly #keptLogs = new Map<SimulatedNode, KeptLog[]>();
+  readonly #random: Random;
+  /** A check reads a log, which can trigger the broker's own lazy checks. So some seeds leave the side files alone. */
+  readonly #checksSideFiles: boolean;
   readonly #promptness = new Promptness();
   /** Called when a replica has truncated its log. */
   onTruncation: ((node: SimulatedNode) => void) | undefined;
@@ -58,14 +64,13 @@ export class PartitionOracle implements ClusterObserver {
     removedMarkers: 0,
     removedAborted: 0,
     repairs: 0,
+    recoveredCompactedLogs: 0,
   };
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
-  }
-
-  get recoveredCompactedLogs(): number {
-    return this.#keptLogs.recoveredCompactedLogs;
+    this.#random = cluster.forkRandom();
+    this.#checksSideFiles = this.#random.int(3) > 0;
   }
 
   get partitions(): Iterable<CommittedPartition> {
@@ -99,22 +104,38 @@ export class PartitionOracle implements ClusterObserver {
   }
 
   opened(node: SimulatedNode): void {
-    this.#keptLogs.check(node);
+    for (const kept of this.#keptLogs.get(node) ?? []) {
+      const { topic, partition, committed, start, end } = kept;
+      const log = node.server?.internals.logManager.get(topic, partition);
+      if (log !== undefined && committed.isSecret(log, node.clock.monotonicMs())) continue;
+      const held: HeldRecords = new Map();
+      const problem = keptLogProblem(kept, log, held);
+      if (problem !== undefined) throw new Error(`after a start, ${topic}-${partition} on ${node.host} ${problem}`);
+      if (committed.isCompacted && held.size < end - start && node.wasKilled) this.counts.recoveredCompactedLogs++;
+    }
+  }
+
+  /** The committed records in the replicas that a running node has opened. */
+  keptLogsOf(node: SimulatedNode): KeptLog[] {
+    return [...(node.server?.internals.replicaManager.partitions() ?? [])].map((replica) => {
+      const { topic, topicId, partition, log } = replica;
+      const { committed, verified } = this.#watched.get(replica) ?? this.#watch(replica);
+      const end = Math.min(verified, log.highWatermark);
+      const syncedEnd = committed.endBefore(Math.min(end, log.recoveryPoint));
+      return { topic, topicId, partition, committed, start: log.logStartOffset, end, syncedEnd };
+    });
   }
 
   stopping(node: SimulatedNode, losesUnsynced: boolean): void {
-    if (node.server !== undefined) {
-      this.#keptLogs.stopping(node);
-      for (const partition of node.server.internals.replicaManager.partitions()) {
-        const { topic, topicId, partition: index, log } = partition;
-        const { committed, verified } = this.#watched.get(partition) ?? this.#watch(partition);
-        const end = Math.min(verified, log.highWatermark);
-        const syncedEnd = committed.endBefore(Math.min(end, log.recoveryPoint));
-        const start = log.logStartOffset;
-        this.#keptLogs.add(node, topicId, { topic, partition: index, committed, start, end, syncedEnd });
-      }
-    }
-    if (losesUnsynced) this.#keptLogs.loseUnsynced(node);
+    const logManager = node.server?.internals.logManager;
+    const opened = this.keptLogsOf(node);
+    // The process may have ended before it had the metadata of a log.
+    const unopened = (this.#keptLogs.get(node) ?? []).filter(({ topic, topicId, partition, committed }) => {
+      const exists = logManager === undefined || logManager.get(topic, partition)?.topicId === topicId;
+      return exists && !opened.some((other) => other.committed === committed);
+    });
+    const kept = [...unopened, ...opened];
+    this.#keptLogs.set(node, losesUnsynced ? kept.map(afterPowerFailure) : kept);
   }
 
   #watch(partition: Partition): WatchedReplica {
@@ -184,6 +205,14 @@ export class PartitionOracle implements ClusterObserver {
       if (isCompacted) this.#checkCompacted(node, partition, replica);
     }
     this.#checkChanged(node, partition, replica);
+    // A log is new after a start. Otherwise only a truncation and a compaction rewrite its side files.
+    if (replica.logEndOffset < 0 || logEndOffset < replica.logEndOffset || swapCount !== replica.swapCount)
+      this.#checkSideFiles(node, partition, committed);
+    else if (
+      logEndOffset > replica.logEndOffset &&
+      (log.cleanerCheckpoint ?? 0) > Math.max(replica.logEndOffset, logStartOffset)
+    )
+      throw new Error(`${partition} on ${node.host} counts its new records as compacted`);
     replica.verified = Math.min(replica.verified, logEndOffset);
     const segmentCount = log.segmentBaseOffsets.length;
     if (replica.segmentCount > 0) this.counts.rolledSegments += Math.max(0, segmentCount - replica.segmentCount);
@@ -191,6 +220,16 @@ export class PartitionOracle implements ClusterObserver {
     Object.assign(replica, { leaderEpoch, isLeader, maximalIsr });
     replica.committedEndOffset = committed.endOffset;
     replica.maxLeaderEpoch = committed.maxLeaderEpoch;
+  }
+
+  #checkSideFiles(node: SimulatedNode, { log }: Partition, committed: CommittedPartition): void {
+    // A process whose disk has failed is about to end, and may have been interrupted anywhere.
+    if (!this.#checksSideFiles || !committed.isWhole(log) || node.clock.isDead || node.lastFailedLife === node.life)
+      return;
+    const problem =
+      sideFileProblem(log, committed, this.#random) ??
+      (node.hasWrittenAll ? cleanerCheckpointProblem(log, committed) : undefined);
+    if (problem !== undefined) throw new Error(`${log.topicPartition} on ${node.host} ${problem}`);
   }
 
   // Compaction replaced segments, or retention removed some. The rest is compared again.
@@ -379,7 +418,8 @@ export class PartitionOracle implements ClusterObserver {
 
   /** Notes that a stopped node has lost all records of a replica. Other replicas must restore them. */
   lost(node: SimulatedNode, { topicId, partition }: Partition): void {
-    this.#keptLogs.remove(node, topicId, partition);
+    const others = this.#keptLogs.get(node)?.filter((kept) => kept.topicId !== topicId || kept.partition !== partition);
+    this.#keptLogs.set(node, others ?? []);
   }
 
   /** Lets the oracle read all damaged logs from now on. */

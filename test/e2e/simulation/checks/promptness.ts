@@ -2,10 +2,7 @@ import type { Partition } from '../../../../src/server/broker/partitions/partiti
 import type { Leadership } from '../../../../src/server/broker/partitions/replication/leadership.ts';
 import type { ReplicaState } from '../../../../src/server/broker/partitions/replication/replica-state.ts';
 import { CachedPartition } from '../../../../src/server/broker/requests/fetch-partitions.ts';
-import { REPLICA_LAG_TIME_MAX_MS, type SimulatedNode } from '../simulated-cluster.ts';
-
-/** A leader looks for lagging followers twice within the allowed lag. */
-const SHRINK_LIMIT_MS = REPLICA_LAG_TIME_MAX_MS / 2 + 10;
+import type { SimulatedNode } from '../simulated-cluster.ts';
 
 /** Checks that a leader which passes over idle partitions is never later than one that looks at all of them. */
 export class Promptness {
@@ -35,16 +32,24 @@ export class Promptness {
     }
   }
 
-  #staysTooLong({ clock }: SimulatedNode, { log }: Partition, leadership: Leadership, follower: ReplicaState): boolean {
+  #staysTooLong(
+    { clock, server }: SimulatedNode,
+    { log }: Partition,
+    leadership: Leadership,
+    follower: ReplicaState,
+  ): boolean {
+    const maxLagMs = server?.config.number('replica.lag.time.max.ms') ?? 0;
     const isOverdue =
-      !follower.isCaughtUp(log.logEndOffset, clock.nowMs(), REPLICA_LAG_TIME_MAX_MS) &&
+      !follower.isCaughtUp(log.logEndOffset, clock.nowMs(), maxLagMs) &&
+      !clock.isPaused &&
       leadership.isr.includes(follower.brokerId) &&
       !leadership.isChangingIsr;
     const known = this.#overdue.get(follower);
     if (!isOverdue) this.#overdue.delete(follower);
     else if (known?.skewMs !== clock.skewMs)
       this.#overdue.set(follower, { sinceMs: clock.monotonicMs(), skewMs: clock.skewMs });
-    else return clock.monotonicMs() - known.sinceMs > SHRINK_LIMIT_MS;
+    // A leader looks for lagging followers twice within the allowed lag.
+    else return clock.monotonicMs() - Math.max(known.sinceMs, clock.resumedMs) > maxLagMs / 2 + 10;
     return false;
   }
 }

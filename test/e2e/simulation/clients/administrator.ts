@@ -13,6 +13,10 @@ import {
   deleteRecordsResponse,
 } from '../../../../src/common/protocol/messages/21-delete-records.ts';
 import {
+  alterReplicaLogDirsRequest,
+  alterReplicaLogDirsResponse,
+} from '../../../../src/common/protocol/messages/34-alter-replica-log-dirs.ts';
+import {
   electLeadersRequest,
   electLeadersResponse,
 } from '../../../../src/common/protocol/messages/43-elect-leaders.ts';
@@ -25,6 +29,10 @@ import {
   alterPartitionReassignmentsResponse,
 } from '../../../../src/common/protocol/messages/45-alter-partition-reassignments.ts';
 import {
+  unregisterBrokerRequest,
+  unregisterBrokerResponse,
+} from '../../../../src/common/protocol/messages/64-unregister-broker.ts';
+import {
   addRaftVoterRequest,
   addRaftVoterResponse,
 } from '../../../../src/common/protocol/messages/80-add-raft-voter.ts';
@@ -34,7 +42,8 @@ import {
 } from '../../../../src/common/protocol/messages/81-remove-raft-voter.ts';
 import { RESOURCE_TOPIC } from '../../../../src/server/metadata/metadata-image.ts';
 import { newestPartitions } from '../faults.ts';
-import { CONTROLLER_PORT, type SimulatedCluster } from '../simulated-cluster.ts';
+import { someOf } from '../plan.ts';
+import { CONTROLLER_PORT, type SimulatedCluster, type SimulatedNode } from '../simulated-cluster.ts';
 import type { ActorContext } from './actors.ts';
 import { SimulatedClient } from './simulated-client.ts';
 import type { Workload } from './workload.ts';
@@ -102,16 +111,15 @@ export class Administrator {
   voterChangeCount = 0;
   changedConfigCount = 0;
   changedPolicyCount = 0;
+  movedLogCount = 0;
+  /** The actions of this seed. */
+  readonly #actions: readonly (() => unknown)[];
 
   constructor(options: AdministratorOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#client = new SimulatedClient(options.cluster, 'admin');
-  }
-
-  act(): void {
-    if (this.#isAnyNodeDown && this.#cluster.random.int(2) === 0 && this.#deleteTopic()) return;
-    const actions = [
+    this.#actions = someOf(options.cluster.random, [
       () => this.#deleteTopic() || this.#createTopic(),
       () => this.#createTopic() || this.#deleteTopic(),
       () => this.#reassign(),
@@ -124,8 +132,14 @@ export class Administrator {
       () => this.#changePolicy() || this.#deleteRecords(),
       () => this.#addVoter() || this.#removeVoter(),
       () => this.#electLeader(),
-    ];
-    this.#pick(actions)?.();
+      () => this.#moveLog() || this.#reassign(),
+      () => this.#moveLog() || this.#addVoter() || this.#removeVoter(),
+    ]);
+  }
+
+  act(): void {
+    if (this.#isAnyNodeDown && this.#cluster.random.int(2) === 0 && this.#deleteTopic()) return;
+    this.#pick(this.#actions)?.();
   }
 
   // A node that is down finds another topic of the same name when it comes back.
@@ -204,7 +218,7 @@ export class Administrator {
   #reassign(): void {
     const { random } = this.#cluster;
     const { topic, partitionCount } = this.#options;
-    const ids = this.#cluster.nodes.map(({ id }) => id);
+    const ids = this.#cluster.brokers.map(({ id }) => id);
     for (let i = ids.length - 1; i > 0; i--) {
       const j = random.int(i + 1);
       [ids[i], ids[j]] = [ids[j] ?? 0, ids[i] ?? 0];
@@ -227,6 +241,39 @@ export class Administrator {
         const errorCode = response?.errorCode || response?.responses[0]?.partitions[0]?.errorCode;
         if (errorCode === 0) this.reassignmentCount++;
       },
+    );
+  }
+
+  #moveLog(): boolean {
+    const node = this.#pick(this.#cluster.brokers);
+    const { logDirs = [] } = node?.server?.node ?? {};
+    const log = this.#pick([...(node?.server?.internals.logManager.logs() ?? [])]);
+    const path = this.#pick(logDirs);
+    if (node === undefined || log === undefined || path === undefined || logDirs.length < 2) return false;
+    this.#cluster.trace(`${log.topicPartition} is to move to ${path}`);
+    const body = { dirs: [{ path, topics: [{ name: log.topic, partitions: [log.partition] }] }] };
+    this.#client.send(
+      node.id,
+      alterReplicaLogDirsRequest,
+      alterReplicaLogDirsResponse,
+      body,
+      ANSWER_TIMEOUT_MS,
+      (response) => {
+        if (response?.results[0]?.partitions[0]?.errorCode === 0) this.movedLogCount++;
+      },
+    );
+    return true;
+  }
+
+  unregister({ id }: SimulatedNode): void {
+    const client = this.#client;
+    client.send(
+      client.anyNode(),
+      unregisterBrokerRequest,
+      unregisterBrokerResponse,
+      { brokerId: id },
+      ANSWER_TIMEOUT_MS,
+      () => {},
     );
   }
 
@@ -337,7 +384,7 @@ export class Administrator {
 
   #addVoter(): boolean {
     const voterIds = this.#voterIds;
-    const node = this.#pick(this.#cluster.nodes.filter(({ id, isReady }) => isReady && !voterIds.includes(id)));
+    const node = this.#pick(this.#cluster.controllers.filter(({ id, isReady }) => isReady && !voterIds.includes(id)));
     if (voterIds.length === 0 || node === undefined) return false;
     this.#cluster.trace(`${node.host} is to be added to the voters`);
     const body = {

@@ -118,8 +118,8 @@ export class SimulatedClient {
   }
 
   anyNode(): number {
-    const { nodes, random } = this.cluster;
-    return nodes[random.int(nodes.length)]?.id ?? 1;
+    const { brokers, random } = this.cluster;
+    return brokers[random.int(brokers.length)]?.id ?? 1;
   }
 
   topicId(topic: string): string | undefined {

@@ -4,8 +4,8 @@ import { BATCH_HEADER_SIZE, batchSizeBytes } from '../../../../src/common/record
 import type { RecordCursor } from '../../../../src/common/records/record-cursor.ts';
 
 const KEY_COUNT = 6;
-const ONCE_EACH = 6;
-const TOMBSTONE_EACH = 6;
+const HOT_EACH = 4;
+const TOMBSTONE_EACH = 3;
 const DELETED_BY = 'deleted by';
 
 /**
@@ -19,12 +19,13 @@ export interface SimulatedRecord {
 }
 
 /**
- * Creates the record with this sequence number. There are few keys, so that each is written often. Some keys are written
- * only once, so that compaction must keep records of every age.
+ * Creates the record with this sequence number. A few keys are written all the time. Most are in use only for a while, so that
+ * their last value or tombstone stays the last, and compaction must keep records of every age.
  */
 export function newRecord(producer: string, partition: number, sequence: number, random: Random): SimulatedRecord {
   const origin = `${producer}:${partition}:${sequence}`;
-  const key = random.int(ONCE_EACH) === 0 ? `once${sequence}` : `key${random.int(KEY_COUNT)}`;
+  const key =
+    random.int(HOT_EACH) === 0 ? `hot${random.int(KEY_COUNT)}` : `key${(sequence >> 2) + random.int(KEY_COUNT)}`;
   return { key, origin, isTombstone: random.int(TOMBSTONE_EACH) === 0 };
 }
 

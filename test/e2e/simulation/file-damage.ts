@@ -1,0 +1,99 @@
+/** What people and tools do to the files of a stopped broker. Each function returns what it did, in words. */
+import type { Random } from '../../../src/common/base/random.ts';
+import { LOG_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
+import { pick } from './plan.ts';
+import type { SimulatedFileSystem } from './simulated-file-system.ts';
+
+const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+/** The ends of the names of the files that only save work. */
+const SIDE_FILES = [
+  'recovery-point-offset-checkpoint',
+  'replication-offset-checkpoint',
+  'log-start-offset-checkpoint',
+  'cleaner-offset-checkpoint',
+  'cleaner-offset-checkpoint',
+  'leader-epoch-checkpoint',
+  '.index',
+  '.timeindex',
+  '.txnindex',
+  '.snapshot',
+] as const;
+
+/** The paths of the files in the data directories and in their partitions' directories. */
+function filesIn(disk: SimulatedFileSystem, directories: readonly string[]): string[] {
+  return directories
+    .flatMap((directory) =>
+      disk.isDirectory(directory) ? disk.list(directory).map((name) => `${directory}/${name}`) : [],
+    )
+    .flatMap((path) => (disk.isDirectory(path) ? filesIn(disk, [path]) : path));
+}
+
+export interface StoppedBroker {
+  readonly disk: SimulatedFileSystem;
+  readonly dataDirectories: readonly string[];
+  /** The same disk at an earlier time. */
+  readonly backup: SimulatedFileSystem;
+}
+
+function markClean({ disk, dataDirectories }: StoppedBroker): void {
+  for (const path of dataDirectories)
+    disk.writeFileAtomically(`${path}/${CLEAN_SHUTDOWN}`, '{"version":0,"brokerEpoch":1}');
+}
+
+/** Makes all side files of one kind wrong. */
+export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
+  const { disk, dataDirectories, backup } = broker;
+  const kind = pick(random, [CLEAN_SHUTDOWN, ...SIDE_FILES]);
+  if (kind === CLEAN_SHUTDOWN) {
+    markClean(broker);
+    return `a stale ${kind}`;
+  }
+  const how = pick(random, ['missing', 'empty', 'outdated', kind.endsWith('offset-checkpoint') ? 'wrong' : 'outdated']);
+  for (const path of filesIn(disk, dataDirectories).filter((each) => each.endsWith(kind))) {
+    if (how === 'missing') disk.remove(path);
+    else if (how === 'empty') disk.writeFileAtomically(path, '');
+    else if (how === 'wrong') {
+      const text = disk.readFile(path).toString();
+      disk.writeFileAtomically(
+        path,
+        text.replace(/(?<= \d+ )\d+$/gm, (offset) => `${random.int(2 * Number(offset) + 9)}`),
+      );
+    } else if (backup.exists(path)) disk.writeFileAtomically(path, backup.readFile(path));
+  }
+  return `${how} ${kind}`;
+}
+
+/** Copies the disk over its backup without deleting anything, as `cp -a` does. Directories that are gone stay so. */
+export function refreshBackup(broker: StoppedBroker, random: Random): string {
+  const { disk, dataDirectories, backup } = broker;
+  for (const path of filesIn(backup, dataDirectories)) {
+    if (!disk.exists(path) && disk.isDirectory(path.slice(0, path.lastIndexOf('/'))))
+      disk.writeFileAtomically(path, backup.readFile(path));
+  }
+  if (random.int(2) === 0) return 'a refreshed backup';
+  markClean(broker);
+  return 'a refreshed backup of a stopped broker';
+}
+
+/** Removes the directory of a partition, all its files, all its segments, or the newest ones. */
+export function loseRecords(disk: SimulatedFileSystem, directory: string, random: Random, tailOffset: number): string {
+  const how = pick(random, ['is removed', 'is emptied', 'loses its segments', 'loses its end', 'loses its end']);
+  const names = disk.list(directory);
+  const from =
+    pick(
+      random,
+      names.filter((name) => name.endsWith(LOG_SUFFIX) && Number.parseInt(name, 10) < tailOffset),
+    )?.slice(0, 20) ?? '';
+  for (const name of names) {
+    const stays =
+      how === 'loses its end'
+        ? !/^\d/.test(name) || name < from
+        : how === 'loses its segments' && !name.includes(LOG_SUFFIX);
+    if (!stays) disk.remove(`${directory}/${name}`);
+  }
+  // A later power failure must not bring the files back.
+  disk.syncDirectory(directory);
+  if (how === 'is removed') disk.removeDirectory(directory);
+  disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
+  return `${directory} ${how}${how === 'loses its end' ? ` from ${Number(from)} on` : ''}`;
+}
