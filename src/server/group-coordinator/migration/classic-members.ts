@@ -16,6 +16,7 @@ import type { LeavingMember } from '../classic/leave.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
 import type { ClassicMemberMetadata, ConsumerGroupMember } from '../consumer/consumer-member.ts';
+import { isAssignmentDelayed } from '../consumer/intervals.ts';
 import { type MemberUpdate, maybeReconcile, updateSubscription } from '../consumer/member-update.ts';
 import { removeMembers, scheduleJoinTimeout, scheduleSyncTimeout } from '../consumer/membership.ts';
 import type { OwnedPartitions } from '../consumer/reconcile.ts';
@@ -211,8 +212,10 @@ export function syncConsumerGroup(
 export function heartbeatConsumerGroup(ctx: ShardContext, group: ConsumerGroup, request: HeartbeatRequest): number {
   const { member, classic } = classicMember(group, request);
   group.scheduleSessionTimeout(ctx, member.memberId, classic.sessionTimeoutMs);
+  // Without a member of the consumer protocol, only a join computes the target assignment. Kafka waits for one for ever.
+  const needsJoin = group.classicMemberCount === group.members.size && !isAssignmentDelayed(ctx, group);
   const mustRejoin =
-    member.memberEpoch < group.assignmentEpoch ||
+    member.memberEpoch < (needsJoin ? group.groupEpoch : group.assignmentEpoch) ||
     member.state === 'unrevokedPartitions' ||
     (member.state === 'unreleasedPartitions' && !group.waitingOnUnreleasedPartition(member));
   if (!mustRejoin) return ErrorCode.NONE;

@@ -1,4 +1,5 @@
 /** Changes a consumer group into a classic group when all its members use the classic protocol (KIP-848). */
+import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator-common/types.ts';
 import { ClassicGroup } from '../classic/classic-group.ts';
 import { ClassicGroupMember } from '../classic/classic-group-member.ts';
@@ -57,7 +58,7 @@ export function downgrade(ctx: ShardContext, group: ConsumerGroup, options: Down
   const classic = classicGroupOf(ctx, group, options);
   const memberIds = [...group.members.keys()].map((id) => (id === joining?.replacedId ? joining.member.memberId : id));
   return {
-    records: [...options.records, ...group.tombstones(memberIds), newClassicGroupRecord(classic)],
+    records: [...options.records, ...group.tombstones(memberIds), storedGroup(classic, rebalanceReason !== null)],
     // The record contains less than `classic`: for each member only the metadata of the selected protocol.
     applyRecords: false,
     onApplied: () => {
@@ -68,6 +69,17 @@ export function downgrade(ctx: ShardContext, group: ConsumerGroup, options: Down
       if (rebalanceReason !== null) ctx.write(prepareRebalance(ctx, classic, rebalanceReason));
     },
   };
+}
+
+// A stored group is loaded as Stable. So that a new coordinator also rebalances, the record gets a member that expires at once.
+function storedGroup(classic: ClassicGroup, mustRebalance: boolean): CoordinatorRecord {
+  const [first] = classic.members.values();
+  if (!mustRebalance || first === undefined) return newClassicGroupRecord(classic);
+  const memberId = 'pending-rebalance';
+  classic.add(new ClassicGroupMember({ ...first, memberId, groupInstanceId: null, assignment: EMPTY_BUFFER }), null);
+  const record = newClassicGroupRecord(classic, undefined, new Set([memberId]));
+  classic.remove(memberId);
+  return record;
 }
 
 function classicGroupOf(ctx: ShardContext, group: ConsumerGroup, { leaving, joining }: DowngradeOptions): ClassicGroup {

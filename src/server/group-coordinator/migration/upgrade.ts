@@ -22,6 +22,9 @@ import { sortedNames, toTopicPartitions } from '../modern/partitions.ts';
 import type { ShardContext } from '../shard-context.ts';
 import { readAssignment, readSubscription } from './classic-assignment.ts';
 
+/** It differs from the hash of the subscribed topics, so the joining member bumps the group epoch. */
+const OUTDATED_METADATA_HASH = '0000000000000001';
+
 /** Replaces a classic group by a consumer group; undefined for other group types. Throws like {@link upgrade}. */
 export function replaceClassicGroup(
   ctx: ShardContext,
@@ -49,7 +52,10 @@ function upgrade(ctx: ShardContext, classic: ClassicGroup, records: CoordinatorR
     classic.completeSync(member, { errorCode });
   }
   const epoch = classic.generationId;
-  const hash = ctx.topicHashes.groupHash(members.flatMap((member) => member.subscribedTopicNames));
+  const topics = new Set(members.flatMap((member) => member.subscribedTopicNames));
+  // Kafka keeps any assignment until the next epoch, which a static member or a regex need not cause.
+  const isComplete = classic.state === 'Stable' && isFullyAssigned(ctx, topics, members);
+  const hash = isComplete ? ctx.topicHashes.groupHash(topics) : OUTDATED_METADATA_HASH;
   const groupRecords = [
     ...members.map((member) => newMemberMetadataRecord(groupId, member)),
     newGroupEpochRecord(groupId, epoch, hash),
@@ -69,6 +75,13 @@ function upgrade(ctx: ShardContext, classic: ClassicGroup, records: CoordinatorR
   }
   ctx.events.add(groupId, 'other', 'becomes a consumer group');
   return group;
+}
+
+function isFullyAssigned({ metadata }: ShardContext, topics: Set<string>, members: ConsumerGroupMember[]): boolean {
+  return [...topics].every((topic) => {
+    const assigned = members.map((member) => member.assignedPartitions.get(metadata.topicId(topic) ?? '')?.size ?? 0);
+    return assigned.reduce((sum, count) => sum + count, 0) >= metadata.partitionCount(topic);
+  });
 }
 
 function validateUpgrade({ config }: ShardContext, classic: ClassicGroup): void {

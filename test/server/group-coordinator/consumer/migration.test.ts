@@ -31,10 +31,13 @@ function partitionsIn(bytes: Buffer): number[] {
 }
 
 /** Creates a stable classic group of one member with the assignment `given`. */
-function classicGroup(harness: GroupHarness, given: Buffer) {
-  const { memberId, joined } = joinWithId(harness, { sessionTimeoutMs: 10_000 });
+function classicGroup(harness: GroupHarness, given: Buffer, groupInstanceId: string | null = null) {
+  const joined =
+    groupInstanceId === null
+      ? joinWithId(harness, { sessionTimeoutMs: 10_000 }).joined
+      : harness.join(9, joinRequest({ groupInstanceId }));
   harness.clock.advance(6_000);
-  const { generationId } = joined.now();
+  const { memberId, generationId } = joined.now();
   const assignments = [{ memberId, assignment: given }];
   const request = { groupId: 'group', memberId, generationId, protocolType: 'consumer', protocolName: 'range' };
   expect(harness.sync(5, { ...request, assignments }).now().errorCode).toBe(0);
@@ -143,6 +146,29 @@ describe('upgrade', () => {
     expect(joined.now().errorCode).toBe(ErrorCode.REBALANCE_IN_PROGRESS);
   });
 
+  test.each([
+    { given: [0, 1, 2, 3], bumps: 0 },
+    { given: [0, 1], bumps: 1 },
+  ])('a static member that takes over $given gets all partitions, after $bumps epoch bumps', ({ given, bumps }) => {
+    const harness = new GroupHarness().load();
+    const { generationId } = classicGroup(harness, assignment(given), 'one');
+    const consumer = new Consumer(harness, 'a', { instanceId: 'one' });
+    settle(harness, consumer);
+    expect(consumer.partitions).toHaveLength(4);
+    expect(consumer.epoch).toBe(generationId + bumps);
+  });
+
+  test.each([{ instanceId: 'one' }, { regex: 'ord.*' }])(
+    'a member that joins with %o before the first generation gets an epoch',
+    (options) => {
+      const harness = new GroupHarness().load();
+      harness.join(9, joinRequest({ groupInstanceId: 'one' }));
+      const consumer = new Consumer(harness, 'a', options);
+      expect(consumer.beat()).toBe(0);
+      expect(consumer.epoch).toBe(1);
+    },
+  );
+
   test.each(['disabled', 'downgrade'])(
     'policy %s rejects the upgrade with GROUP_ID_NOT_FOUND, as Kafka does',
     (name) => {
@@ -201,7 +227,10 @@ describe('downgrade', () => {
     expect(recordTypes(harness, -1)).toEqual([8, 8, 7, 7, 6, 5, 5, 4, 3, 2]);
     expect(stateOf(harness)).toBe('PreparingRebalance');
     expect(harness.list(5, {}).now().groups).toMatchObject([{ groupId: 'group', groupType: 'classic' }]);
+    // A coordinator that takes over before the rebalance is complete must start it again.
     const restarted = new GroupHarness().load(harness.log);
+    restarted.clock.advance(1);
+    expect(stateOf(restarted)).toBe('PreparingRebalance');
     const members = restarted.describe(6, { groups: ['group'] }).now().groups[0]?.members ?? [];
     expect(members.map((member) => member.memberId)).toEqual([old.memberId]);
     expect(partitionsIn(Buffer.from(members[0]?.memberAssignment ?? [])).sort()).toEqual(old.owned.sort());
@@ -218,6 +247,23 @@ describe('downgrade', () => {
     const leaving = Object.assign(new Consumer(other, 'a'), { epoch: consumer.epoch });
     expect(leaving.leave()).toBe(0);
     expect(describeGroup(other)?.members.map((member) => member.memberId)).toEqual([old.memberId]);
+  });
+
+  test('without a downgrade, the classic members that remain get the partitions of the member that left', () => {
+    const harness = new GroupHarness(policy('upgrade')).load();
+    const consumer = new Consumer(harness, 'a');
+    const old = new ClassicConsumer(harness);
+    consumer.beat();
+    old.join();
+    old.join();
+    settle(harness, consumer);
+    old.follow();
+    expect(old.owned).toHaveLength(2);
+    consumer.leave();
+    harness.clock.advance(1_000);
+    old.follow();
+    expect(old.owned).toHaveLength(4);
+    expect(old.heartbeat()).toBe(ErrorCode.NONE);
   });
 
   test('a static member that comes back with the classic protocol downgrades the group', () => {
