@@ -1,6 +1,7 @@
 /** What a seed decides before its cluster starts. Each choice is independent of the others, so that all combinations occur. */
 import { type Random, seededRandom } from '../../../src/common/base/random.ts';
 import type { TunableConstant } from '../../../src/common/base/simulation-hooks.ts';
+import { groupProperties } from './clients/groups/properties.ts';
 import { shareProperties } from './share/load.ts';
 import { type ClusterOptions, type DiskLayout, ON_LOOPBACK } from './simulated-cluster.ts';
 import { transactionProperties } from './transactions/load.ts';
@@ -81,6 +82,7 @@ export function planOf(seed: number, brokerCount?: number): Plan {
   const loads = pick<Load[]>(random, [[], ['transactions'], ['transactions'], ['share'], ['transactions', 'share']]);
   const properties = {
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([name, values]) => [name, String(pick(random, values))])),
+    ...groupProperties(seed),
     ...(flushesEach && { 'log.flush.interval.messages': '1' }),
     ...(loads.includes('transactions') && transactionProperties(nodeCount)),
     ...(loads.includes('share') && shareProperties(nodeCount)),

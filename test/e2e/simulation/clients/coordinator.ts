@@ -47,7 +47,8 @@ export class Coordinator {
     request: MessageSchema<Q>,
     response: MessageSchema<P>,
     body: InputFields<Q>,
+    timeoutMs?: number,
   ): Promise<DecodedFields<P> | undefined> {
-    return await this.#client.request(await this.find(), request, response, body, this.#kind);
+    return await this.#client.request(await this.find(), request, response, body, this.#kind, timeoutMs);
   }
 }

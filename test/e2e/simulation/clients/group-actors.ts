@@ -178,7 +178,8 @@ export class GroupMember {
           return;
         }
         this.#hasPartition = response.assignment.toString() === 'all';
-        this.#ledger.generations = Math.max(this.#ledger.generations, this.#generationId);
+        // A group without offsets expires when it is empty, and its generations then start again.
+        if (this.#ledger.acked >= 0) this.#ledger.generations = Math.max(this.#ledger.generations, this.#generationId);
         this.#work();
       },
     );

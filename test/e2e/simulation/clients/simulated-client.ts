@@ -1,7 +1,13 @@
 import type { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { PeerConnection } from '../../../../src/common/network/peer-connection.ts';
+import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { metadataRequest, metadataResponse } from '../../../../src/common/protocol/messages/03-metadata.ts';
-import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../../src/common/protocol/schema.ts';
+import {
+  type DecodedFields,
+  type Fields,
+  type InputFields,
+  MessageSchema,
+} from '../../../../src/common/protocol/schema.ts';
 import { ProcessClock } from '../simulated-clock.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import { BROKER_PORT } from '../simulated-cluster.ts';
@@ -23,6 +29,19 @@ interface KnownTopic {
 
 /** Called with either the response or the error. */
 export type Answer<P> = (response: P | undefined, error: KafkaError | undefined) => void;
+
+export const NO_RESPONSE = 'no answer';
+
+/** The name of the error in a response or in a part of it. */
+export function errorOf(result: { readonly errorCode: number } | undefined): string {
+  return result === undefined ? NO_RESPONSE : errorNameOf(result.errorCode);
+}
+
+/** The schema of a client that knows only one version of a request. */
+export function onlyVersion<F extends Fields>(schema: MessageSchema<F>, version: number): MessageSchema<F> {
+  const { name, type, apiKey, flexibleVersions } = schema;
+  return new MessageSchema(name, type, apiKey, `${version}`, `${flexibleVersions.min}+`, () => schema.fields);
+}
 
 /** A client whose requests and timers are events of the simulated clock. Promises continue before the next event. */
 export class SimulatedClient {
@@ -74,8 +93,17 @@ export class SimulatedClient {
     response: MessageSchema<P>,
     body: InputFields<Q>,
     lane = '',
+    timeoutMs = REQUEST_TIMEOUT_MS,
   ): Promise<DecodedFields<P> | undefined> {
-    return new Promise((resolve) => this.send(nodeId, request, response, body, REQUEST_TIMEOUT_MS, resolve, lane));
+    return new Promise((resolve) => this.send(nodeId, request, response, body, timeoutMs, resolve, lane));
+  }
+
+  oneIn(count: number): boolean {
+    return this.cluster.random.int(count) === 0;
+  }
+
+  pick<T>(choices: readonly [T, ...T[]]): T {
+    return choices[this.cluster.random.int(choices.length)] as T;
   }
 
   /** Starts work in the background. An exception fails the run. */
@@ -124,6 +152,10 @@ export class SimulatedClient {
 
   topicId(topic: string): string | undefined {
     return this.#topics.get(topic)?.topicId;
+  }
+
+  partitionCount(topic: string): number {
+    return this.#topics.get(topic)?.partitions.size ?? 0;
   }
 
   partition(topic: string, partition: number): KnownPartition | undefined {

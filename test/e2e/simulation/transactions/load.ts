@@ -38,6 +38,8 @@ export class TransactionLoad {
   /** The transactional ids whose offsets were not checked after their last transaction yet. */
   readonly #unchecked = new Set<string>();
   #level = 2;
+  /** True once `transaction.version` can only rise. */
+  hasStarted = false;
 
   constructor(context: TopicContext) {
     this.#context = context;
@@ -45,7 +47,7 @@ export class TransactionLoad {
     this.#coordinator = new Coordinator(this.#client, 'group', 'transactor-0');
     const hasOldClient = context.cluster.random.int(2) === 0;
     this.producers = [false, hasOldClient].map((isOldClient, i) => {
-      const isOldProtocol = (): boolean => isOldClient || this.#level < 2;
+      const isOldProtocol = (): boolean => isOldClient || this.requiresOldProtocol;
       const transactionalId = `transactor-${i}`;
       const onOffsetsCommitted = (): void => this.#client.run(() => this.#checkOffset(transactionalId, true));
       return new TransactionalProducer({ ...context, transactionalId, isOldProtocol, onOffsetsCommitted });
@@ -58,6 +60,7 @@ export class TransactionLoad {
     for (const { name } of this.producers) this.#unchecked.add(name);
     client.run(async () => {
       if (random.int(3) === 0) await this.#setLevel(0);
+      this.hasStarted = true;
       for (const producer of this.producers) {
         producer.start();
         client.run(() => this.#readOffsets(producer));
@@ -67,6 +70,11 @@ export class TransactionLoad {
         await this.#setLevel(random.int(3) === 0 ? this.#level + 1 : 2);
       }
     });
+  }
+
+  /** True while the cluster does not have the protocol of KIP-890. */
+  get requiresOldProtocol(): boolean {
+    return this.#level < 2;
   }
 
   get unfinished(): string[] {

@@ -1,4 +1,3 @@
-import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import {
   initProducerIdRequest,
@@ -17,10 +16,11 @@ import {
   txnOffsetCommitRequest,
   txnOffsetCommitResponse,
 } from '../../../../src/common/protocol/messages/28-txn-offset-commit.ts';
-import { type Fields, MessageSchema } from '../../../../src/common/protocol/schema.ts';
+import type { InputFields } from '../../../../src/common/protocol/schema.ts';
 import type { TopicContext } from '../clients/actors.ts';
 import { Coordinator } from '../clients/coordinator.ts';
-import type { SimulatedClient } from '../clients/simulated-client.ts';
+import { FENCING_ERRORS } from '../clients/groups/membership.ts';
+import { errorOf, onlyVersion, type SimulatedClient } from '../clients/simulated-client.ts';
 import type { ProducerIdAndEpoch } from './ledger.ts';
 
 export const TRANSACTION_TIMEOUT_MS = 2500;
@@ -36,14 +36,10 @@ const FINAL_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_TXN_STATE',
   'TRANSACTION_ABORTABLE',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  ...FENCING_ERRORS,
 ]);
 /** No request of a simulated producer deserves one of these errors. */
 const WRONG_ERRORS: ReadonlySet<string> = new Set(['INVALID_REQUEST', 'INVALID_RECORD', 'UNSUPPORTED_VERSION']);
-
-function onlyVersion<F extends Fields>(schema: MessageSchema<F>, version: number): MessageSchema<F> {
-  const { name, type, apiKey, flexibleVersions } = schema;
-  return new MessageSchema(name, type, apiKey, `${version}`, `${flexibleVersions.min}+`, () => schema.fields);
-}
 
 /** The version of a request tells the broker which protocol the producer follows (KIP-890). */
 const OLD_PROTOCOL = {
@@ -59,10 +55,16 @@ export interface Identity extends ProducerIdAndEpoch {
   readonly isOldProtocol: boolean;
 }
 
+type GroupOffsets = Pick<
+  InputFields<(typeof txnOffsetCommitRequest)['fields']>,
+  'topics' | 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch'
+>;
+
 /** Sends the requests of a transactional producer, and repeats them after errors. A request that failed gives undefined. */
 export class TransactionRequests {
   readonly #client: SimulatedClient;
   readonly #transactionalId: string;
+  readonly #groupId: string;
   readonly #topic: string;
   readonly #topicId: string;
   readonly #coordinator: Coordinator;
@@ -70,14 +72,19 @@ export class TransactionRequests {
   /** Set when a request got no response. It may still arrive at any time. */
   hasLostRequest = false;
 
-  /** The group of the producer has the name of its transactional id. */
-  constructor(client: SimulatedClient, transactionalId: string, { topic, topicId }: TopicContext) {
+  constructor(
+    client: SimulatedClient,
+    transactionalId: string,
+    { topic, topicId }: Pick<TopicContext, 'topic' | 'topicId'>,
+    groupId = transactionalId,
+  ) {
+    this.#groupId = groupId;
     this.#client = client;
     this.#transactionalId = transactionalId;
     this.#topic = topic;
     this.#topicId = topicId;
     this.#coordinator = new Coordinator(client, 'transaction', transactionalId);
-    this.#groupCoordinator = new Coordinator(client, 'group', transactionalId);
+    this.#groupCoordinator = new Coordinator(client, 'group', groupId);
   }
 
   async init(former: ProducerIdAndEpoch | undefined): Promise<ProducerIdAndEpoch | undefined> {
@@ -118,24 +125,26 @@ export class TransactionRequests {
   }
 
   addOffsets(identity: Identity): Promise<object | undefined> {
-    const body = { ...identity, transactionalId: this.#transactionalId, groupId: this.#transactionalId };
+    const body = { ...identity, transactionalId: this.#transactionalId, groupId: this.#groupId };
     return this.#retry('add offsets', () =>
       this.#coordinator.request(addOffsetsToTxnRequest, addOffsetsToTxnResponse, body),
     );
   }
 
+  /** Commits an offset of the first partition, as a producer that names no member. */
   commitOffset(identity: Identity, committedOffset: number): Promise<object | undefined> {
-    const name = this.#topic;
-    const request = identity.isOldProtocol ? OLD_PROTOCOL.commitOffsets : txnOffsetCommitRequest;
     const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: '' }];
-    return this.#retry(`send offset ${committedOffset}`, async () => {
-      const response = await this.#groupCoordinator.request(request, txnOffsetCommitResponse, {
-        ...identity,
-        transactionalId: this.#transactionalId,
-        groupId: this.#transactionalId,
-        topics: [{ name, topicId: this.#topicId, partitions }],
-      });
-      return response?.topics[0]?.partitions[0];
+    return this.commitOffsets(identity, { topics: [{ name: this.#topic, topicId: this.#topicId, partitions }] });
+  }
+
+  commitOffsets(identity: Identity, offsets: GroupOffsets): Promise<object | undefined> {
+    const request = identity.isOldProtocol ? OLD_PROTOCOL.commitOffsets : txnOffsetCommitRequest;
+    const body = { ...identity, ...offsets, transactionalId: this.#transactionalId, groupId: this.#groupId };
+    const values = offsets.topics?.flatMap(({ partitions }) => partitions?.map((each) => each.committedOffset));
+    return this.#retry(`send offset ${values}`, async () => {
+      const response = await this.#groupCoordinator.request(request, txnOffsetCommitResponse, body);
+      const results = response?.topics.flatMap(({ partitions }) => partitions);
+      return results?.find(({ errorCode }) => errorCode !== 0) ?? results?.[0];
     });
   }
 
@@ -155,7 +164,7 @@ export class TransactionRequests {
     const client = this.#client;
     for (let i = 0; i < MAX_TRIES; i++) {
       const result = await send();
-      const errorName = result === undefined ? 'no answer' : errorNameOf(result.errorCode);
+      const errorName = errorOf(result);
       client.cluster.trace(`${client.name} ${what}: ${errorName}`);
       if (errorName === 'NONE') return result;
       if (WRONG_ERRORS.has(errorName)) throw new Error(`${what} was rejected with ${errorName}`);
