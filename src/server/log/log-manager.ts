@@ -472,6 +472,16 @@ export class LogManager {
     }
   }
 
+  /** The checkpoint files from startup that cover all acknowledged records of a log, as of the time when each was written. */
+  acknowledgedOffsetsAtStartup({ topic, topicPartition }: PartitionLog): ReadonlyMap<string, number>[] {
+    const offsets = this.#logs.get(topicPartition)?.dataDir.initialOffsets;
+    if (offsets === undefined) return [];
+    return [
+      offsets.highWatermarks,
+      ...(this.#options.configOf(topic).flushMessages === 1 ? [offsets.recoveryPoints] : []),
+    ];
+  }
+
   /** Writes all checkpoints now. An error is logged, and the periodic work tries again. */
   checkpoint(): void {
     this.#forEachDirectory((directory) => {

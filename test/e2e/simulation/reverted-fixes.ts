@@ -80,7 +80,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: "a transaction whose marker is lost is taken for its producer's unfinished one",
     file: LOST_MARKERS,
-    from: 'const mayBeEarlier = first?.isComplete === true && this.#hasLostTail(log);',
+    from: 'const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, past));',
     to: 'const mayBeEarlier = false;',
     load: 'transactions',
   },

@@ -14,6 +14,7 @@ import type { Partition } from '../partitions/partition.ts';
 import {
   type PastTransaction,
   previousMarkerMs,
+  type RecordPosition,
   readHistories,
   type TransactionHistory,
 } from './transaction-history.ts';
@@ -80,17 +81,28 @@ export class LostMarkers {
     }
     // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
     // another.
-    const mayBeEarlier = first?.isComplete === true && this.#hasLostTail(log);
+    const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, past));
     if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
     return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
   }
 
-  #hasLostTail(log: PartitionLog): boolean {
+  #mayHaveLostMarker(log: PartitionLog, { completedAt }: PastTransaction): boolean {
+    if (completedAt === undefined) return false;
     const { lostLogs, corruptionRegistry } = this.#logManager;
     if (lostLogs.endOffsetOf(log.topicPartition) !== undefined) return true;
+    if (this.#isMarkerCheckpointed(log, completedAt)) return false;
     return corruptionRegistry
       .entriesOf(log)
       .some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
+  }
+
+  /** A checkpoint that covers a Complete record also covers the marker, except on a follower. The log must still reach it. */
+  #isMarkerCheckpointed(log: PartitionLog, complete: RecordPosition): boolean {
+    if (this.#context.image.topic(log.topic)?.partitions[log.partition]?.replicas.length !== 1) return false;
+    const coversMarker = (offsets: ReadonlyMap<string, number>): boolean =>
+      complete.offset < (offsets.get(complete.log.topicPartition) ?? 0) &&
+      (offsets.get(log.topicPartition) ?? Infinity) <= log.logEndOffset;
+    return this.#logManager.acknowledgedOffsetsAtStartup(log).some(coversMarker);
   }
 
   /** True when no other broker has a part of `__transaction_state`. */

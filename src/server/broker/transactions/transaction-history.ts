@@ -11,6 +11,11 @@ const READ_BYTES = 1024 * 1024;
 /** The search for a marker gives up after this many bytes. */
 const MAX_SEARCHED_BYTES = 256 * READ_BYTES;
 
+export interface RecordPosition {
+  readonly log: PartitionLog;
+  readonly offset: number;
+}
+
 /** One transaction in `__transaction_state`. */
 export interface PastTransaction {
   /** The epoch of its records; undefined when its Ongoing record is gone. */
@@ -21,6 +26,8 @@ export interface PastTransaction {
   isComplete: boolean;
   /** The time of its Complete record, or of the next record that is left. */
   completeTimeMs?: number;
+  /** The partition of `__transaction_state` and the offset of that record. */
+  completedAt?: RecordPosition;
 }
 
 export interface TransactionHistory {
@@ -49,13 +56,13 @@ function historiesIn(log: PartitionLog, producerIds: ReadonlySet<number>): Map<n
       const record = key && attempt(() => decodeTransaction({ key, value: cursor.value() }).transaction);
       if (!record || !producerIds.has(record.producerId)) return;
       const start = (): TransactionHistory => ({ transactions: [], latest: record, contiguousFrom: undefined });
-      add(getOrInsert(histories, record.producerId, start), record);
+      add(getOrInsert(histories, record.producerId, start), record, { log, offset: cursor.offset });
     });
   }
   return histories;
 }
 
-function add(history: TransactionHistory, record: Transaction): void {
+function add(history: TransactionHistory, record: Transaction, position: RecordPosition): void {
   history.latest = record;
   history.contiguousFrom ??= record;
   const last = history.transactions.at(-1);
@@ -68,6 +75,7 @@ function add(history: TransactionHistory, record: Transaction): void {
     }
     last.isComplete = true;
     last.completeTimeMs = record.updateTimeMs;
+    last.completedAt = position;
   }
   if (isUnfinished)
     history.transactions.push({

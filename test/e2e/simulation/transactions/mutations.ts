@@ -87,6 +87,13 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     to: ';',
   },
   {
+    name: 'a torn write counts as the loss of a marker that a checkpoint covers',
+    file: 'src/server/broker/transactions/lost-markers.ts',
+    from: 'if (this.#isMarkerCheckpointed(log, completedAt)) return false;',
+    to: '',
+    test: { file: 'test/server/broker/storage/lost-markers.test.ts', name: 'a torn write' },
+  },
+  {
     name: 'offsets of an aborted transaction are committed',
     file: 'src/server/group-coordinator/offsets/offset-store.ts',
     from: 'if (!isCommit) continue;',

@@ -1,5 +1,5 @@
 /** Goal: a transaction whose marker or index entry is lost gets its true outcome or an error, never that of the next transaction. */
-import { readFileSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { maxTimestamp } from '../../../../src/common/records/record-batch.ts';
@@ -209,15 +209,40 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.findings()).toEqual([]);
   });
 
-  test('a torn marker in a log without its start does not get the outcome of an open transaction', async () => {
-    const it = await CorruptibleBroker.start(['t']);
-    await transact(it, 'commit1');
+  test.each([{}, { 'log.flush.interval.messages': '1' }])(
+    'a torn marker in a log without its start does not get the outcome of an open transaction: %o',
+    async (properties) => {
+      const it = await CorruptibleBroker.start(['t'], properties);
+      await transact(it, 'commit1');
+      await it.broker.clear();
+      const producer = await transact(it, 'abort', 'open');
+      await it.restart('kill', () => truncateSync(it.files('t-0')[0] ?? '', 100));
+      await producer.end(true);
+      const { values, errors } = await it.read('t');
+      expect([values, errors.get(2)]).toEqual([[], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
+    },
+  );
+
+  test.each([
+    { sizeBytes: 5, isSynced: false },
+    { sizeBytes: 70, isSynced: false },
+    { sizeBytes: 30, isSynced: true },
+  ])('a torn write leaves an open transaction to its coordinator: %o', async ({ sizeBytes, isSynced }) => {
+    const it = await CorruptibleBroker.start(['t'], isSynced ? { 'log.flush.interval.messages': '1' } : {});
+    const producer = await transact(it, 'commit1');
+    await producer.raw.untilMarkersWritten();
     await it.broker.clear();
-    const producer = await transact(it, 'abort', 'open');
-    await it.restart('kill', () => truncateSync(it.files('t-0')[0] ?? '', 100));
+    await producer.write('t', 'open');
+    await it.restart('kill', () => {
+      const path = it.files('t-0').at(-1) ?? '';
+      appendFileSync(path, readFileSync(path).subarray(0, sizeBytes));
+      // This file is not synced, so a power failure can lose it.
+      if (isSynced) rmSync(it.path('replication-offset-checkpoint'));
+    });
     await producer.end(true);
+    await transact(it, 'commit2');
     const { values, errors } = await it.read('t');
-    expect([values, errors.get(2)]).toEqual([[], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
+    expect([values, errors.get(2)]).toEqual([['open', 'commit2'], undefined]);
   });
 
   test.each([-3, -4])('the coordinator has lost the transaction too (%i): its fetch fails', async (index) => {
