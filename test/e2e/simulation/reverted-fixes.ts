@@ -205,7 +205,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a starting broker sends heartbeats with a stale epoch forever',
     file: `${BROKER}/kraft/broker-lifecycle.ts`,
-    from: "error.errorName === 'STALE_BROKER_EPOCH' && !this.#isCaughtUp && !this.#wantsShutDown",
+    from: 'isStale && !this.#isCaughtUp && !this.#wantsShutDown',
     to: 'false',
   },
   // 47640e224; markers, which have a transaction version, reported a full disk before.

@@ -5,7 +5,8 @@ import { defineCommand } from '../../framework/declaration.ts';
 export const command = defineCommand<object, InstanceStatus>({
   name: 'status',
   summary: 'Show the state, addresses and nodes of a local broker, cluster or compose project',
-  description: 'To find problems, use ottla doctor.',
+  description:
+    'A pipe and --json get the state of each process. A terminal also shows a broker that is fenced or unregistered, as fenced. To find problems, use ottla doctor.',
   arguments: { '[instance]': 'A name from ottla ps (default: the one marked with *)' },
   examples: {
     'ottla status': 'Show the instance that commands use by default',

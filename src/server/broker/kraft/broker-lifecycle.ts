@@ -55,6 +55,8 @@ export class BrokerLifecycle {
   #isClosed = false;
   #lastResponseMs = 0;
   #registrationDeadlineMs = 0;
+  /** Set while heartbeats fail. */
+  #failure: { readonly errorName: string; readonly backoffMs: number } | undefined;
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
@@ -225,13 +227,20 @@ export class BrokerLifecycle {
 
   #heartbeatFailed(error: KafkaError): void {
     if (this.#isClosed) return;
-    this.#options.logger.warn(`heartbeat failed: ${error.errorName}`);
+    const { config, logger } = this.#options;
+    const { errorName } = error;
+    const isStale = errorName === 'STALE_BROKER_EPOCH';
+    const hint =
+      isStale && this.#isCaughtUp ? '. This broker is no longer registered; restart it to register again' : '';
+    if (errorName !== this.#failure?.errorName) logger.warn(`heartbeat failed: ${errorName}${hint}`);
+    const doubledMs = this.#failure === undefined ? RETRY_BACKOFF_MS : 2 * this.#failure.backoffMs;
+    this.#failure = { errorName, backoffMs: Math.min(doubledMs, config.number('broker.heartbeat.interval.ms')) };
     // A delayed request of the previous process can replace the registration. Until the broker has caught up, it has
     // not acted in its epoch, and so may take another.
-    if (error.errorName === 'STALE_BROKER_EPOCH' && !this.#isCaughtUp && !this.#wantsShutDown) {
+    if (isStale && !this.#isCaughtUp && !this.#wantsShutDown) {
       this.#brokerEpoch = -1;
       this.#registrationFailed(error);
-    } else this.#scheduleNext(RETRY_BACKOFF_MS);
+    } else this.#scheduleNext(this.#failure.backoffMs);
   }
 
   #scheduleNext(delayMs = this.#options.config.number('broker.heartbeat.interval.ms')): void {
@@ -242,6 +251,7 @@ export class BrokerLifecycle {
 
   #handleResponse(response: BrokerHeartbeatResponseInput): void {
     if (this.#isClosed) return;
+    this.#failure = undefined;
     this.#lastResponseMs = this.#options.clock.monotonicMs();
     const { isCaughtUp = false, isFenced = true, shouldShutDown = false } = response;
     this.#isFenced = isFenced;

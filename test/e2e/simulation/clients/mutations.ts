@@ -2,7 +2,7 @@ import type { Mutation } from '../mutations.ts';
 
 const GROUPS = 'src/server/group-coordinator';
 
-/** Mutations that break a guarantee of consumer groups, of exactly-once processing or of acks=1. */
+/** Mutations that break a guarantee of consumer groups, of exactly-once processing or of acks=1, or flood the log. */
 export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a KIP-848 member gets a partition before its owner has revoked it',
@@ -76,5 +76,12 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     file: `${GROUPS}/migration/classic-members.ts`,
     from: '(needsJoin ? group.groupEpoch : group.assignmentEpoch)',
     to: 'group.assignmentEpoch',
+  },
+  {
+    name: 'a broker with a stale epoch warns at each heartbeat',
+    file: 'src/server/broker/kraft/broker-lifecycle.ts',
+    from: 'const { errorName } = error;',
+    to: 'const { errorName } = error; this.#failure = undefined;',
+    test: { file: 'test/server/broker/kraft/broker-lifecycle.test.ts', name: 'back off' },
   },
 ];

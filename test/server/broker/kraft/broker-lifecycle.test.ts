@@ -1,4 +1,4 @@
-/** Goal: a starting broker joins although a delayed request of its previous process has replaced its registration. */
+/** Goal: when its epoch is stale, a starting broker registers again, and a running one backs off and warns once. */
 import { expect, test, vi } from 'vitest';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
@@ -9,12 +9,13 @@ import { ManualClock } from '../../../support/clock.ts';
 
 function registeredBroker(isCaughtUp: boolean) {
   const clock = new ManualClock();
-  const controller = { epoch: 0, isCaughtUp, hasDuplicate: false, isReachable: true };
+  const controller = { epoch: 0, isCaughtUp, hasDuplicate: false, isReachable: true, heartbeatCount: 0 };
   const events = { onCaughtUp: vi.fn(), onUnfenced: vi.fn(), onFatal: vi.fn() };
+  const warn = vi.fn();
   const lifecycle = new BrokerLifecycle({
     ...events,
     clock,
-    logger: silentLogger,
+    logger: { ...silentLogger, warn },
     config: new BrokerConfig(new Map()),
     registration: () => ({ brokerId: 1 }) as BrokerRegistrationRequest,
     cordonedDirectories: () => [],
@@ -28,6 +29,7 @@ function registeredBroker(isCaughtUp: boolean) {
             : { brokerEpoch: ++controller.epoch },
         ),
       heartbeat({ brokerEpoch, wantFence }, done) {
+        controller.heartbeatCount++;
         if (!controller.isReachable) done(new KafkaError('REQUEST_TIMED_OUT'));
         else if (brokerEpoch !== controller.epoch) done(new KafkaError('STALE_BROKER_EPOCH'));
         else done({ isCaughtUp: controller.isCaughtUp, isFenced: wantFence });
@@ -35,7 +37,7 @@ function registeredBroker(isCaughtUp: boolean) {
     },
   });
   lifecycle.start();
-  return { ...events, clock, controller, lifecycle };
+  return { ...events, clock, controller, lifecycle, warn };
 }
 
 test('a starting broker registers again when its epoch is stale', () => {
@@ -64,4 +66,21 @@ test.each(['has caught up', 'is stopping', 'gets no response'])('a broker that %
   if (state === 'is stopping') lifecycle.shutDown(30_000, () => {});
   clock.advance(10_000);
   expect([lifecycle.brokerEpoch, controller.epoch]).toEqual([1, 2]);
+});
+
+test.each([
+  { change: { epoch: 2 }, warning: /STALE_BROKER_EPOCH.*restart/ },
+  { change: { isReachable: false }, warning: /REQUEST_TIMED_OUT/ },
+])('failed heartbeats back off to their interval, and warn once for each outage: $change', ({ change, warning }) => {
+  const { clock, controller, warn } = registeredBroker(true);
+  for (const outageCount of [1, 2]) {
+    Object.assign(controller, change);
+    clock.advance(10_000);
+    controller.heartbeatCount = 0;
+    clock.advance(20_000);
+    expect(controller.heartbeatCount).toBe(10);
+    expect(warn.mock.calls).toEqual(Array(outageCount).fill([expect.stringMatching(warning)]));
+    Object.assign(controller, { epoch: 1, isReachable: true });
+    clock.advance(2000);
+  }
 });
