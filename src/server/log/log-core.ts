@@ -1,5 +1,6 @@
 import { messageOf } from '../../common/base/errors.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { rareBranch } from '../../common/base/simulation-hooks.ts';
 import { nameOfPartition } from '../../common/base/topic-partition.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
 import type { LogConfig } from '../../common/configs/topic-configs.ts';
@@ -140,6 +141,7 @@ export class LogCore {
     const logStartOffset = Math.max(this.logStartOffset, this.deletedGapEnd);
     const source = { segments: this.segments.all, logStartOffset, logEndOffset };
     if (areEpochsConsistent(entries, source)) return undefined;
+    rareBranch('leader epochs contradict the records');
     const text = `${directory}/${LEADER_EPOCH_CHECKPOINT} contradicts the records and was rebuilt`;
     // A process that was killed may have written this file before it changed the records.
     if (this.#hadUncleanShutdown) environment.logger.info(text);
@@ -185,6 +187,7 @@ export class LogCore {
   markDirtyFrom(offset: number): void {
     if ((this.cleanerCheckpoint ?? 0) <= offset) return;
     this.cleanerCheckpoint = offset;
+    rareBranch('records are written below the checkpoint of the cleaner');
     this.#onCleanerCheckpointLowered?.();
   }
 

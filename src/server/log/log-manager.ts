@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { METADATA_TOPIC } from '../../common/base/internal-topics.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { rareBranch } from '../../common/base/simulation-hooks.ts';
 import { systemErrorOf } from '../../common/base/system/files/disk-error.ts';
 import { isPartitionDirectory } from '../../common/base/system/files/safe-removal.ts';
 import { partitionName } from '../../common/base/topic-partition.ts';
@@ -129,6 +130,7 @@ export class LogManager {
   }
 
   #takeOffline(directory: DataDirectory, error: unknown): void {
+    rareBranch('a data directory goes offline');
     this.#directories.takeOffline(directory, error);
     for (const log of [...directory.logs.values()]) {
       this.cleaner.abortCleaning(log);
@@ -181,6 +183,7 @@ export class LogManager {
 
   // Its records may be those of a deleted topic with the same name. The partition then counts as missing.
   #setAsideUnidentified(log: PartitionLog): void {
+    rareBranch('a power failure takes the topic id of a new log');
     const path = log.closeAndRenameDirectory('stray', this.#directories.renames);
     this.corruptionRegistry.remove(log);
     this.#environment.logger.warn(

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../common/base/kafka-error.ts';
+import { rareBranch } from '../../common/base/simulation-hooks.ts';
 import { isDiskFull } from '../../common/base/system/files/disk-error.ts';
 import { countExpiredSegments } from './cleaning/retention.ts';
 import type { LogCore } from './log-core.ts';
@@ -127,6 +128,7 @@ export class LogTrimmer {
     this.#core.withStorageErrors('truncating', () => {
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
       this.#core.deleteProducerSnapshots(removed);
+      rareBranch('a follower truncates its log');
       this.#core.logEndOffset = endOffset;
       this.#core.epochs.truncateFromEnd(endOffset);
       this.#core.logStartOffset = Math.min(endOffset, this.#core.logStartOffset);

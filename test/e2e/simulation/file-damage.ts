@@ -40,6 +40,16 @@ function markClean({ disk, dataDirectories }: StoppedBroker): void {
     disk.writeFileAtomically(`${path}/${CLEAN_SHUTDOWN}`, '{"version":0,"brokerEpoch":1}');
 }
 
+// The index of a segment from before a compaction names records that are gone, which rightly counts as a loss.
+function isOfReplacedSegment({ disk, backup }: StoppedBroker, path: string): boolean {
+  const segment = path.replace(/\.(time)?index$/, LOG_SUFFIX);
+  if (segment === path) return false;
+  const former = backup.exists(segment) ? backup.readFile(segment) : undefined;
+  return (
+    former === undefined || !disk.exists(segment) || !disk.readFile(segment).subarray(0, former.length).equals(former)
+  );
+}
+
 /** Makes all side files of one kind wrong. */
 export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
   const { disk, dataDirectories, backup } = broker;
@@ -58,7 +68,8 @@ export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
         path,
         text.replace(/(?<= \d+ )\d+$/gm, (offset) => `${random.int(2 * Number(offset) + 9)}`),
       );
-    } else if (backup.exists(path)) disk.writeFileAtomically(path, backup.readFile(path));
+    } else if (backup.exists(path) && !isOfReplacedSegment(broker, path))
+      disk.writeFileAtomically(path, backup.readFile(path));
   }
   return `${how} ${kind}`;
 }

@@ -4,15 +4,18 @@
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
  * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
  * without such clients. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
- * `--only 7,68` runs the seeds of a list in place of --from and --seeds.
+ * `--lines` runs in one process, and prints how many lines of each directory of the server were reached.
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
+import { LineCoverage } from './line-coverage.ts';
 import { type Load, planOf } from './plan.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
+import { describeBranches } from './rare-branches.ts';
 import { runRegistryScenario } from './registry/scenario.ts';
 import { runScenario, type ScenarioOptions } from './scenario.ts';
 
@@ -44,10 +47,6 @@ function loadOption(): Load | 'registry' | undefined {
 
 const load = loadOption();
 const loadArgs = load === 'registry' ? ['--load', load] : [];
-const only = option('only')?.split(',').map(Number);
-if (only?.some((seed) => !Number.isSafeInteger(seed) || seed < 1)) {
-  throw new Error(`--only must be a list of whole numbers from 1 on, received ${JSON.stringify(option('only'))}`);
-}
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
 
@@ -77,20 +76,18 @@ async function runSeed(seed: number): Promise<SeedReport> {
   const { user, system } = process.cpuUsage();
   escaped = [];
   const failures: string[] = [];
+  const branches = new Set<string>();
+  simulationHooks.onRareBranch = (name) => branches.add(name);
   const coverage = await runScenarios({ seed, trace, ...nodeCount }).catch((error: unknown) => {
     failures.push(error instanceof Error ? error.message : String(error));
     return undefined;
   });
   failures.push(...escaped.map((what) => `seed ${seed}: ${what}`));
   const used = process.cpuUsage({ user, system });
-  return { seed, coverage, failures, cpuMs: (used.user + used.system) / 1000 };
+  return { seed, coverage, failures, branches: [...branches], cpuMs: (used.user + used.system) / 1000 };
 }
 
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
-  if (only !== undefined) {
-    for (const seed of only) if (!isOver()) yield seed;
-    return;
-  }
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
     if (load !== undefined && load !== 'registry' && !planOf(seed).loads.includes(load)) continue;
     left--;
@@ -127,27 +124,31 @@ async function runAll(from: number, count: number): Promise<PoolResult> {
 
 async function main(): Promise<void> {
   const single = process.env.OTTLA_SIM_SEED;
-  const from = only?.[0] ?? numberOption('from', Number(single ?? 1));
-  const count = only?.length ?? numberOption('seeds', single === undefined ? DEFAULT_SEEDS : 1);
+  const from = numberOption('from', Number(single ?? 1));
+  const count = numberOption('seeds', single === undefined ? DEFAULT_SEEDS : 1);
   const startedAt = performance.now();
-  if (isTraced) {
-    for (const seed of numbers(from, count)) {
+  const lineCoverage = process.argv.includes('--lines') ? new LineCoverage() : undefined;
+  if (isTraced || lineCoverage !== undefined) {
+    const untilMs = startedAt + 1000 * numberOption('seconds', Number.MAX_SAFE_INTEGER);
+    for (const seed of numbers(from, count, () => performance.now() >= untilMs)) {
       const { failures } = await runSeed(seed);
-      process.stdout.write(failures.length > 0 ? `${failures.join('\n')}\n` : `seed ${seed}: no failure\n`);
       if (failures.length > 0) process.exitCode = 1;
+      if (failures.length > 0 || isTraced)
+        process.stdout.write(`${failures.join('\n') || `seed ${seed}: no failure`}\n`);
     }
+    if (lineCoverage !== undefined) process.stdout.write(lineCoverage.describe(import.meta.url));
     return;
   }
-  const { seeds, failed, coverage, cpuMs } = await runAll(from, count);
+  const { seeds, failed, coverage, branches, cpuMs } = await runAll(from, count);
   const seconds = (performance.now() - startedAt) / 1000;
   const failedSeeds = failed.map(({ seed }) => seed).sort((a, b) => a - b);
   process.stdout.write(
     process.argv.includes('--json')
-      ? `${JSON.stringify({ seeds, failedSeeds, coverage })}\n`
-      : `${describeCoverage(coverage, seeds)}\n`,
+      ? `${JSON.stringify({ seeds, failedSeeds, coverage, branches })}\n`
+      : `${describeCoverage(coverage, seeds)}\nSeeds that reach each rare branch:\n${describeBranches(branches)}\n`,
   );
   process.stdout.write(
-    `${seeds} seeds from ${from}: ${failed.length} failed, ${seconds.toFixed(0)} s, ${(seeds / seconds).toFixed(1)} seeds/s, ${(cpuMs / seeds).toFixed(0)} ms of processor time per seed\n`,
+    `${seeds} seeds from ${from}: ${failed.length} failed, ${seconds.toFixed(0)} s, ${(seeds / seconds).toFixed(1)} seeds/s, ${(cpuMs / seeds).toFixed(0)} ms of CPU time per seed\n`,
   );
   process.exitCode = failed.length > 0 ? 1 : 0;
 }

@@ -8,6 +8,8 @@ export interface SeedReport {
   readonly coverage: Coverage | undefined;
   /** The violations that were found; empty when there are none. */
   readonly failures: readonly string[];
+  /** The names of the rare branches that the seed has reached. */
+  readonly branches: readonly string[];
   readonly cpuMs: number;
 }
 
@@ -16,6 +18,8 @@ export interface PoolResult {
   readonly seeds: number;
   readonly failed: readonly SeedReport[];
   readonly coverage: Coverage;
+  /** The number of seeds that have reached each rare branch. */
+  readonly branches: Readonly<Record<string, number>>;
   readonly cpuMs: number;
 }
 
@@ -32,11 +36,13 @@ export interface PoolOptions {
 export function runPool(options: PoolOptions): Promise<PoolResult> {
   const failed: SeedReport[] = [];
   let coverage = NO_COVERAGE;
+  const branches: Record<string, number> = {};
   let cpuMs = 0;
   let done = 0;
   const addReport = (report: SeedReport): void => {
     done++;
     cpuMs += report.cpuMs;
+    for (const name of report.branches) branches[name] = (branches[name] ?? 0) + 1;
     if (report.coverage !== undefined) coverage = sumOf(coverage, report.coverage);
     if (report.failures.length > 0) failed.push(report);
     options.onReport?.(report, done);
@@ -60,14 +66,14 @@ export function runPool(options: PoolOptions): Promise<PoolResult> {
         if (current === undefined) ended();
         else {
           const what = `seed ${current}: the process that ran it ended with ${signal ?? code}`;
-          addReport({ seed: current, coverage: undefined, failures: [what], cpuMs: 0 });
+          addReport({ seed: current, coverage: undefined, failures: [what], branches: [], cpuMs: 0 });
           runWorker().then(ended, broke);
         }
       });
       next(worker);
     });
   const workers = Array.from({ length: options.workers }, () => runWorker());
-  return Promise.all(workers).then(() => ({ seeds: done, failed, coverage, cpuMs }));
+  return Promise.all(workers).then(() => ({ seeds: done, failed, coverage, branches, cpuMs }));
 }
 
 /** The worker's side of {@link runPool}: runs each seed that the parent process sends. */

@@ -148,10 +148,6 @@ export class SimulatedCluster {
       losesUnsynced: false,
       hasWrittenAll: true,
     };
-    // The data directories exist beforehand, like mounted volumes.
-    for (const path of this.dataDirectoriesOf(node)) node.disk.makeDirectory(path);
-    node.disk.syncDirectory(this.#directory(node));
-    node.disk.syncDirectory('/');
     return node;
   }
 
@@ -178,7 +174,7 @@ export class SimulatedCluster {
     const layout = DISK_LAYOUTS[(node.isBroker && this.#options.diskLayout) || 'one directory'];
     return Object.entries(layout).map(([name, names]) => [
       name,
-      names.map((each) => `${this.#directory(node)}/${each}`),
+      names.map((each) => `${this.#directory(node)}-${each}`),
     ]);
   }
 
@@ -187,7 +183,7 @@ export class SimulatedCluster {
   }
 
   metadataDirectoryOf(node: SimulatedNode): string {
-    return `${this.#directory(node)}/data/__cluster_metadata-0`;
+    return `${this.#directory(node)}-data/__cluster_metadata-0`;
   }
 
   /** The names of the metadata snapshots on a node's disk, without the empty one with which each log begins. */

@@ -291,10 +291,12 @@ export class SimulatedFileSystem implements FileSystem {
     this.syncDirectory(dirname(path));
   }
 
-  makeDirectory(path: string): void {
+  /** Missing parents, and directories at the top, stand for mounted volumes: they need no sync. */
+  makeDirectory(path: string, isVolume = namesOf(path).length === 1): void {
     if (this.isDirectory(path)) return;
-    this.makeDirectory(dirname(path));
+    this.makeDirectory(dirname(path), true);
     this.#put(path, new SimulatedDirectory());
+    if (isVolume) this.#directory(dirname(path)).beginSync()();
   }
 
   rename(from: string, to: string): void {

@@ -33,8 +33,8 @@ async function running(nodeCount: number, seed: number) {
     for (const [index, node] of leaving.entries()) clock.schedule(index * apartMs, () => cluster.close(node));
     await timeline.runFor((leaving.length - 1) * apartMs);
     await timeline.until(() => leaving.every(({ isRunning }) => !isRunning), limitMs, 'the nodes have not ended');
-    for (const { disk, host } of leaving) {
-      expect(disk.exists(`/simulated-${cluster.clusterId}/${host}/.kafka_cleanshutdown`)).toBe(true);
+    for (const node of leaving) {
+      expect(node.disk.exists(`${cluster.dataDirectoriesOf(node)[0]}/.kafka_cleanshutdown`)).toBe(true);
     }
   };
   return { cluster, timeline, controller, followers: nodes.filter((node) => node !== controller), stop };

@@ -16,6 +16,8 @@ export interface Job {
   readonly env?: NodeJS.ProcessEnv;
   /** The command that repeats the whole job. */
   readonly command: string;
+  /** Gets the output when the job has ended. */
+  readonly onOutput?: (output: string) => void;
 }
 
 export interface JobResult {
@@ -82,9 +84,9 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
   stop.removeEventListener('abort', onStop);
   if (!IS_WINDOWS) for (let left = processesWith(id); left.length > 0; left = processesWith(id)) left.forEach(kill);
 
-  const report = readFileSync(logPath, 'utf8')
-    .split('\n')
-    .filter((line) => line.startsWith('FAILED') || line.startsWith(REPRO_PREFIX));
+  const output = readFileSync(logPath, 'utf8');
+  job.onOutput?.(output);
+  const report = output.split('\n').filter((line) => line.startsWith('FAILED') || line.startsWith(REPRO_PREFIX));
   if (report.length === 0 && (code === 0 || killedBy === 'stop')) {
     removeTempDir(directory);
     return { status: code === 0 ? 'passed' : 'stopped', report };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { repository } from '../../support/processes.ts';
 import { projectFiles } from '../../support/project-files.ts';
 import { reproCommand } from '../../support/repeat.ts';
+import { BranchTally } from '../simulation/rare-branches.ts';
 import type { Job } from './job.ts';
 
 export interface Search {
@@ -12,6 +13,8 @@ export interface Search {
   /** Its share of the time, relative to the other searches. */
   readonly weight: number;
   readonly nextJob: () => Job;
+  /** The failures that only all its jobs together show. */
+  readonly finalFailures?: () => string[];
 }
 
 /** Above the fixed seeds, and low enough that tests can add to it within 31 bits. */
@@ -58,6 +61,17 @@ function scriptSearch(name: 'simulation' | 'crash', npmScript: string, options: 
   return { name, weight: 1, nextJob };
 }
 
+function simulationSearch(weight: number): Search {
+  const { name, nextJob } = scriptSearch('simulation', 'simulate', '--workers 1 --json --seeds 60 --from');
+  const tally = new BranchTally();
+  return {
+    name,
+    weight,
+    nextJob: () => ({ ...nextJob(), onOutput: (output) => tally.add(output) }),
+    finalFailures: () => tally.failures(),
+  };
+}
+
 export function hasInteropPrograms(): boolean {
   return existsSync(join(repository, 'node_modules/.cache/ottla-python'));
 }
@@ -66,15 +80,14 @@ export function hasInteropPrograms(): boolean {
 export function searchesMatching(filter: string): Search[] {
   const files = generatedTestFiles().filter((path) => path.includes(filter));
   const matching = (pattern: RegExp): string[] => files.filter((path) => pattern.test(path));
-  const scripts = [
-    scriptSearch('simulation', 'simulate', '--workers 1 --seeds 40 --from'),
-    scriptSearch('crash', 'crash', '--kills 8 --seed'),
-  ];
-  return [
-    ...scripts.filter(({ name }) => name.includes(filter)),
+  const others = [
+    ...('crash'.includes(filter) ? [scriptSearch('crash', 'crash', '--kills 8 --seed')] : []),
     // A start of vitest takes longer than most of these files, so several share one.
     ...testSearch('in-process tests', 3, matching(/^test\/(?!e2e\/(?:processes|interop)\/)/), 8),
     ...testSearch('process tests', 2, matching(/^test\/e2e\/processes\//), 1),
     ...testSearch('interop tests', 2, hasInteropPrograms() ? matching(/^test\/e2e\/interop\//) : [], 1),
   ];
+  // The simulation gets a third of the time.
+  const weight = others.reduce((sum, search) => sum + search.weight, 0) / 2 || 1;
+  return 'simulation'.includes(filter) ? [simulationSearch(weight), ...others] : others;
 }

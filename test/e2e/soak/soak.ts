@@ -35,6 +35,11 @@ export async function soak({ searches, workers, stop, print }: SoakOptions): Pro
   };
   await Promise.all(Array.from({ length: workers }, work));
 
+  for (const search of totals) {
+    const lines = search.finalFailures?.() ?? [];
+    search.failed += lines.length;
+    failures.push(...lines);
+  }
   print('');
   for (const { name, passed, failed, stopped } of totals)
     print(`${name}: ${passed} passed, ${failed} failed, ${stopped} stopped at the end`);

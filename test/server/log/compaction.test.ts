@@ -283,7 +283,12 @@ describe('the cleaner', () => {
         return recordsOf(log);
       })
       .toEqual(['4 a=4']);
-    await expect.poll(() => readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
+    await expect
+      .poll(() => {
+        clock.advance(10);
+        return readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
+      })
+      .toBe('0\n1\nt 0 5\n');
     manager.close(1);
     const next = LogManager.open({ directories: [directory], configOf, environment });
     expect(next.get('t', 0)?.cleanerCheckpoint).toBe(5);
@@ -551,7 +556,7 @@ describe('a key stays deleted at offsets that were compacted before', () => {
     addAndDeleteKey(opened);
     const checkpoint = readFileSync(join(directory, 'cleaner-offset-checkpoint'), 'utf8');
     expect(remainsOfKey(opened)).toEqual([]);
-    expect(checkpoint).toBe(`0\n1\nt 0 ${Math.max(1, endOffset)}\n`);
+    expect(checkpoint).toBe(`0\n1\nt 0 ${endOffset}\n`);
   });
 
   test('after a truncation inside a batch', () => {
@@ -580,8 +585,6 @@ describe('a key stays deleted at offsets that were compacted before', () => {
       writeFileAtomically: failing(nodeFileSystem.writeFileAtomically),
     });
     isFull = true;
-    expect(() => addAndDeleteKey(opened)).toThrow('appending records');
-    isFull = false;
     addAndDeleteKey(opened);
     opened.manager.abandon();
     expect(remainsOfKey(open([directory]))).toEqual([]);

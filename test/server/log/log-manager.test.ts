@@ -174,8 +174,8 @@ describe('starting and stopping', () => {
   test('segments that were recovered once are not scanned again after another crash', () => {
     const simulatedClock = new SimulatedClock();
     const fileSystem = new SimulatedFileSystem({ clock: simulatedClock, random: seededRandom(1) });
-    fileSystem.writeFileAtomically('/data/meta.properties', `directory.id=${OTHER_ID}\n`);
     fileSystem.makeDirectory('/data');
+    fileSystem.writeFileAtomically('/data/meta.properties', `directory.id=${OTHER_ID}\n`);
     const logged: string[] = [];
     const logger = { ...silentLogger, info: (message: string) => logged.push(message) };
     const openAgain = () => {

@@ -157,7 +157,11 @@ describe('after an unclean stop', () => {
   });
 
   // Found by the simulation: the follower kept a record that its leader never had.
-  test.each([[[]], [['new']]])('truncated records that came back are removed, with %j in the next segment', (added) => {
+  // An empty segment proves nothing: a refreshed backup may have it from before the truncation.
+  test.each([
+    [[], ['v3', 'v4']],
+    [['new'], ['new']],
+  ])('when truncated records come back before a segment with %j, the log has %j', (added, kept) => {
     const { open, directory } = setUp();
     const log = open();
     for (let i = 0; i < 5; i++) log.appendAsLeader(keyedBatchOf([`v${i}`]), 0);
@@ -170,7 +174,7 @@ describe('after an unclean stop', () => {
     const recovered = open();
     expect(recovered.latestEpoch).toBe(added.length === 0 ? 0 : 2);
     recovered.appendAsLeader(keyedBatchOf(['next']), 3);
-    const expected = ['v0', 'v1', 'v2', ...added, 'next'].map((value, offset) => `${offset}:${value}`);
+    const expected = ['v0', 'v1', 'v2', ...kept, 'next'].map((value, offset) => `${offset}:${value}`);
     expect(contentsOf(recovered, 0)).toEqual(expected);
     recovered.close(false);
   });
@@ -179,6 +183,7 @@ describe('after an unclean stop', () => {
     const clock = new SimulatedClock();
     const fileSystem = new SimulatedFileSystem({ clock, random: seededRandom(1) });
     const { open, directory } = setUp({ fileSystem });
+    fileSystem.makeDirectory(directory, true);
     const config = { segmentBytes: 500, indexIntervalBytes: 100, flushMessages: 1 };
     const log = open(config);
     for (let i = 0; i < 20; i++) log.appendAsLeader(keyedBatchOf([`v${i}`.padEnd(50)]), 0);
@@ -491,6 +496,7 @@ describe('a full disk', () => {
   test('an append throws KAFKA_STORAGE_ERROR, leaves no bytes behind, and works again later', () => {
     const { fileSystem, room } = smallDisk();
     const { open, directory } = setUp({ fileSystem });
+    fileSystem.makeDirectory(directory, true);
     const log = open();
     const producer = { producerId: 1, producerEpoch: 0 };
     log.appendAsLeader(keyedBatchOf(['a'], { ...producer, baseSequence: 0 }), 0);
@@ -513,6 +519,7 @@ describe('a full disk', () => {
     const random = { ...seededRandom(1), int: () => 0 };
     const fileSystem = new SimulatedFileSystem({ clock: new SimulatedClock(), random });
     const { open, directory } = setUp({ fileSystem });
+    fileSystem.makeDirectory(directory, true);
     const log = open();
     log.appendAsLeader(keyedBatchOf(['a']), 0);
     log.flush();

@@ -1,4 +1,5 @@
 import type { Timer } from '../../../common/base/clock.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { isDiskFull } from '../../../common/base/system/files/disk-error.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
 
@@ -36,6 +37,7 @@ export class FullDiskHandler {
     if (!this.#options.canOthersTakeOver() || this.#hasFreeSpace()) return;
     this.#options.logger.error('the disk is full: other brokers take over its partitions until there is free space');
     this.#options.fence(true);
+    rareBranch('a broker with a full disk fences itself');
     this.#checkLater();
   }
 

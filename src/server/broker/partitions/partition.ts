@@ -1,6 +1,7 @@
 import { attempt } from '../../../common/base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { checkExpectedOffset } from '../../../common/records/conditional-batch.ts';
@@ -193,6 +194,7 @@ export class Partition {
         `${this}: the replica is incomplete, fetching it from the start from broker ${leader}`,
       );
       log.truncateFullyAndStartAt(log.logStartOffset);
+      rareBranch('an incomplete compacted replica starts over');
     }
     this.#sourceId = leader;
     this.onOffsetsChanged();

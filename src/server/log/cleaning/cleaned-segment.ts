@@ -1,3 +1,4 @@
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import { CLEANED_SUFFIX } from '../segments/log-files.ts';
@@ -19,6 +20,7 @@ export function createCleanedSegment(environment: LogEnvironment, directory: str
 /** Removes a segment that has not replaced others. With the suffix `.swap` it is the log's data and must stay. */
 export function discardUnusedSegment(environment: LogEnvironment, cleaned: LogSegment): void {
   if (!cleaned.path.endsWith(CLEANED_SUFFIX)) return;
+  rareBranch('a compaction is interrupted');
   try {
     for (const path of cleaned.renameForDeletion()) environment.fileSystem.remove(path);
   } catch (error) {
@@ -48,6 +50,7 @@ export class CleanedSegmentWriter {
   /** Copies corrupt bytes, which cannot be read as batches. */
   copyCorruptRange(from: LogSegment, range: CorruptRange, nextBaseOffset: number): void {
     this.flush();
+    rareBranch('compaction meets damage');
     const position = this.#segment.sizeBytes;
     for (let at = range.position; at < range.endPosition; ) {
       const chunk = Buffer.allocUnsafe(Math.min(WRITE_CHUNK_BYTES, range.endPosition - at));

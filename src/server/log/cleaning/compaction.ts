@@ -61,8 +61,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       core.withStorageErrors('replacing compacted segments', () => core.segments.finishRenames());
     },
     replace: (oldSegments, cleaned) => {
-      const endOffset = oldSegments.at(-1)?.nextSegment?.baseOffset ?? Infinity;
-      core.assert(endOffset <= core.flusher.recoveryPoint, 'compaction replaces only sealed and synced segments');
+      core.assert(!oldSegments.includes(core.segments.active), 'compaction replaces only sealed segments');
       core.markCompacted();
       core.withStorageErrors('replacing compacted segments', () => {
         // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.

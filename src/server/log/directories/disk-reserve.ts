@@ -3,11 +3,13 @@
  * never be reclaimed on a completely full disk. While a disk is nearly full, a ballast file (the reserve) holds space
  * for these writes.
  */
+
 import { sep } from 'node:path';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { INTERNAL_TOPICS, METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import type { Random } from '../../../common/base/random.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { isDiskFull } from '../../../common/base/system/files/disk-error.ts';
 import type { FileHandle, FileSystem } from '../../../common/base/system/files/file-system.ts';
 import { TimeSlicedQueue } from '../maintenance/time-sliced-queue.ts';
@@ -128,6 +130,7 @@ class Reserve {
   release(error: unknown): boolean {
     const { fileSystem } = this.#options;
     if (!isDiskFull(error) || !fileSystem.exists(this.#path)) return false;
+    rareBranch('a full disk releases its reserve');
     const sizeBytes = fileSystem.fileSizeBytes(this.#path);
     fileSystem.remove(this.#path);
     this.#markReleased(sizeBytes);

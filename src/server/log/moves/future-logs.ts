@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { LogCleaner } from '../cleaning/log-cleaner.ts';
 import type { DataDirectories } from '../directories/data-directories.ts';
@@ -148,6 +149,7 @@ export class FutureLogs {
     this.unregister(log);
     source.remove(log);
     onMoved(target, log);
+    rareBranch('a log moves to another data directory');
     copy.switchTo(directory);
     fileSystem.syncDirectory(target.path);
     removeLater(environment, deletePath, log.config.fileDeleteDelayMs);

@@ -1,3 +1,4 @@
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { PARTITION_FILES } from '../../../common/base/system/files/safe-removal.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import * as batch from '../../../common/records/record-batch.ts';
@@ -208,6 +209,7 @@ export class LogLoader {
     for (const name of swaps.filter((swap) => swap.endsWith(LOG_SUFFIX + SWAP_SUFFIX))) {
       const start = offsetOfFileName(name);
       if (start === undefined) continue;
+      rareBranch('a start completes an interrupted swap');
       const end = this.#endOfSwap(name, start);
       for (const other of this.#listOwnFiles()) {
         const offset = offsetOfFileName(other);
@@ -276,6 +278,7 @@ export class LogLoader {
 
   #setAside(leftovers: readonly LogSegment[], cause: string): void {
     if (leftovers.length === 0) return;
+    rareBranch('a start sets leftover segments aside');
     const stray = moveToStrayDirectory(this.#options, leftovers);
     this.#environment.logger.warn(`${this.#options.directory} had segments that ${cause}; they were moved to ${stray}`);
     this.#segments = this.#segments.filter((segment) => !leftovers.includes(segment));
@@ -418,6 +421,7 @@ export class LogLoader {
       next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#truncatedSegments.has(segment);
     const nextOffset = segment.readNextOffset();
     if (nextOffset >= next.baseOffset || isCompacted) return;
+    rareBranch('a start finds a gap before the next segment');
     const isUnproven = recoveryPoint === 0 && !this.#truncatedSegments.has(segment);
     this.#appearsCompacted ||= isUnproven && appearsCompacted(this.#segments);
     markTailMissing(segment, nextOffset, isUnproven && this.#appearsCompacted);
@@ -433,6 +437,7 @@ export class LogLoader {
       closedEnd < scannedEnd && !Number.isFinite(this.#restoredTailOffset) && markShiftedBatch(last, closedEnd);
     const end = isShifted ? closedEnd : Math.max(closedEnd, scannedEnd);
     if (end !== scannedEnd) {
+      rareBranch('a log ends before its clean shutdown');
       // The records there must be rejected, and their offsets must not be given to other records.
       if (!isShifted) markTailMissing(last, scannedEnd);
       last.seal();
@@ -455,6 +460,7 @@ export class LogLoader {
   #truncateCorruptTail(last: LogSegment, endOffset: number): void {
     const isPadding = hasPreallocatedTail(last);
     if (last.truncateCorruptTail() === 0) return;
+    rareBranch('a start truncates a torn write');
     const message = `Corruption found in segment ${last.path}, truncating to offset ${endOffset} at byte ${last.sizeBytes}`;
     if (isPadding) this.#environment.logger.warn(message);
     else this.#corruptionReports.push({ kind: 'truncated', firstOffset: endOffset, message });

@@ -1,5 +1,6 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { CleanedSegmentWriter, createCleanedSegment, discardUnusedSegment } from '../cleaning/cleaned-segment.ts';
 import type { LogCore } from '../log-core.ts';
@@ -119,6 +120,7 @@ export class LogRepairer {
       const sizeBytes = batches.reduce((sum, bytes) => sum + bytes.length, 0);
       if (isAtEnd || (remainingCorruptOffset === undefined && sizeBytes === corruption.sizeBytes)) {
         segment.repair(range, batches);
+        rareBranch('a repair writes in place');
         if (isAtEnd && remainingCorruptOffset !== undefined) markTailMissing(segment, remainingCorruptOffset);
       } else this.#rewrite(segment, range, batches, remainingCorruptOffset);
       this.#restoreState(segment, batches);
@@ -150,6 +152,7 @@ export class LogRepairer {
     remainingCorruptOffset: number | undefined,
   ): void {
     const { environment, directory, config, segments } = this.#core;
+    rareBranch('a repair rewrites a segment');
     const repaired = createCleanedSegment(environment, directory, segment.baseOffset);
     try {
       const writer = new CleanedSegmentWriter(repaired, config.indexIntervalBytes);
@@ -200,6 +203,7 @@ export class LogRepairer {
   // A transactional batch changes the meaning of later markers, so everything after it is replayed. The producer state
   // is replaced only afterwards, so that a disk error cannot leave it outdated.
   #replayFrom(baseOffset: number): void {
+    rareBranch('a repair restores transactional batches');
     this.#core.producers.replaceFrom(baseOffset, this.#rebuildAbortedFrom(baseOffset));
     this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
   }

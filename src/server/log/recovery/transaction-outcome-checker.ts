@@ -1,3 +1,4 @@
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../../common/records/control-record.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { RecordCursor } from '../../../common/records/record-cursor.ts';
@@ -128,6 +129,7 @@ export class TransactionOutcomeChecker {
     const { firstOffset } = transaction;
     const baseOffset = segments.all[segments.floorIndex(firstOffset)]?.baseOffset ?? 0;
     if (baseOffset >= this.#rebuiltFromOffset) return false;
+    rareBranch('a transaction index contradicts a marker');
     this.#rebuildIndexes(baseOffset);
     this.#rebuiltFromOffset = baseOffset;
     const message = `a .txnindex in ${directory} was missing or wrong for offset ${firstOffset}, and was rebuilt`;

@@ -1,3 +1,4 @@
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../common/configs/topic-configs.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { runSyncSteps, type SyncStep } from '../directories/sync-steps.ts';
@@ -360,6 +361,7 @@ export class LogSegment implements ScannedSegment {
   }
 
   #rebuildIndexes(path: string): void {
+    rareBranch('an index contradicts the records');
     this.#index();
     this.seal();
     this.health.listener?.onIndexRebuilt(path);

@@ -1,5 +1,6 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { METADATA_TOPIC } from '../../../common/base/internal-topics.ts';
+import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { METADATA_TOPIC_ID } from '../../../common/base/uuid.ts';
 import { DEFAULT_LOG_CONFIG } from '../../../common/configs/topic-configs.ts';
 import * as batch from '../../../common/records/record-batch.ts';
@@ -71,6 +72,8 @@ export class MetadataLog {
     // Records that were on disk may have been acknowledged. If they cannot be read, nothing is truncated until it is clear
     // that another node has them.
     this.#log = this.#open(recoveryPoint);
+    // The directory also holds this node's vote. The first flush of records syncs its name, but a vote can come before that.
+    if (this.#log.logEndOffset === 0) fileSystem.syncDirectory(dirname(directory));
     this.snapshots = new SnapshotFiles(environment, directory);
     const snapshotError = this.snapshots.recover(this.#log.logStartOffset);
     this.#dropCorruptionBeforeSnapshot();
@@ -370,6 +373,7 @@ export class MetadataLog {
   truncateTo(offset: number): number {
     this.#lastFileStat = undefined;
     this.#log.truncateTo(offset);
+    rareBranch('the metadata log is truncated');
     return this.endOffset;
   }
 
@@ -379,6 +383,7 @@ export class MetadataLog {
     if (latest === undefined) return false;
     if (compareOffsetAndEpoch(latest, this.end) <= 0 && !this.needsResetAt(latest.offset)) return false;
     this.#log.truncateFullyAndStartAt(latest.offset);
+    rareBranch('a snapshot replaces the metadata log');
     this.snapshots.removeBefore(latest);
     this.#lastFileStat = undefined;
     this.#externalWriteMs = undefined;
@@ -412,6 +417,7 @@ export class MetadataLog {
       totalBytes -= sizes.shift() ?? 0;
       this.snapshots.removeBefore(next);
       hasCleaned = true;
+      rareBranch('old metadata is deleted');
     }
   }
 

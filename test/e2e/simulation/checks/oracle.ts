@@ -104,9 +104,11 @@ export class PartitionOracle implements ClusterObserver {
   }
 
   opened(node: SimulatedNode): void {
+    const logManager = node.server?.internals.logManager;
     for (const kept of this.#keptLogs.get(node) ?? []) {
       const { topic, partition, committed, start, end } = kept;
-      const log = node.server?.internals.logManager.get(topic, partition);
+      const log = logManager?.get(topic, partition);
+      if (log === undefined && logManager?.hasOfflineDirectories && !node.hasWrittenAll) continue;
       if (log !== undefined && committed.isSecret(log, node.clock.monotonicMs())) continue;
       const held: HeldRecords = new Map();
       const problem = keptLogProblem(kept, log, held);

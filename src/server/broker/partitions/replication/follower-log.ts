@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
+import { rareBranch } from '../../../../common/base/simulation-hooks.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
 
@@ -96,5 +97,6 @@ export function resetToLeader(
     // The leader has deleted all records of this log. A truncation alone would keep their files for a while, and needs free space.
     log.deleteRecordsBefore(log.updateHighWatermark(log.logEndOffset));
     log.truncateFullyAndStartAt(earliest);
+    rareBranch('a follower is behind the log start of its leader');
   }
 }

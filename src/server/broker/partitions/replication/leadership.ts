@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../../common/base/kafka-error.ts';
+import { rareBranch } from '../../../../common/base/simulation-hooks.ts';
 import type { PartitionLog } from '../../../log/partition-log.ts';
 import { type PartitionRegistration, RECOVERED } from '../../../metadata/partition-registration.ts';
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
@@ -333,6 +334,7 @@ export class Leadership {
     const { logger, clock } = this.#environment;
     if (STALE_STATE_ERRORS.has(errorName)) return;
     if (REJECTION_ERRORS.has(errorName)) {
+      rareBranch('the controller rejects a new ISR');
       this.#pendingIsr = undefined;
       return;
     }

@@ -1,6 +1,7 @@
 import type { Timer } from '../../../../common/base/clock.ts';
 import { collectEach } from '../../../../common/base/collector.ts';
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
+import { rareBranch } from '../../../../common/base/simulation-hooks.ts';
 import { LOST_DIRECTORY, MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY, type Uuid } from '../../../../common/base/uuid.ts';
 import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import type { LogManager } from '../../../log/log-manager.ts';
@@ -323,6 +324,7 @@ export class LostReplicas {
     ];
     partition.alterIsr({ leaderEpoch, partitionEpoch, leaderRecoveryState: RECOVERED, isr }, ({ error }) => {
       if (error !== undefined) return;
+      rareBranch('a replica that has lost records hands over its partition');
       logger.warn(`${partition} is left to broker ${successor}, which has the most of its records`);
       if (supportsDirectoryAssignment(this.#options.image.metadataVersion)) return;
       logger.error(`${partition} has no leader until this broker restarts, because metadata.version is below 3.7-IV2`);

@@ -212,6 +212,43 @@ test.each([false, true])('a new replica does not mix the logs of two leaders (re
   await cluster.expectCleanOn(2, 3);
 });
 
+test.each(['a kill', 'a stop'])('a replica that has lost its tombstones after %s starts over', async (end) => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  const { log } = cluster.get(3).partition();
+  log.roll();
+  await cluster.deleteAndCompactOn(1, 2);
+  expect([cluster.recordsOn(1), cluster.recordsOn(3)[0]]).toEqual([CLEAN, 'deleted']);
+  if (end === 'a stop') cluster.get(3).logManager.close(1);
+  else cluster.get(3).logManager.checkpoint();
+  cluster.kill(3);
+  await cluster.untilInSync(2);
+  const disk = cluster.disk(3);
+  for (const name of disk.list(log.directory))
+    if (Number.parseInt(name, 10) >= 3) disk.remove(`${log.directory}/${name}`);
+  cluster.start(3);
+  await cluster.expectCleanOn(1, 2, 3);
+});
+
+test('a rebuilt replica does not mix the logs of two leaders across a restart', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3], ONE_BATCH_PER_FETCH);
+  await cluster.deleteAndCompactOn(2);
+  const { log } = cluster.get(3).partition();
+  log.truncateFullyAndStartAt(0);
+  cluster.get(3).logManager.checkpoint();
+  cluster.kill(3);
+  await cluster.untilInSync(2);
+  cluster.start(3);
+  await cluster.untilCopied(3);
+  expect(cluster.recordsOn(3)).toEqual(['deleted', 'aborted', 'replaced']);
+  cluster.kill(1);
+  cluster.kill(3);
+  cluster.start(3);
+  await cluster.until('it is in sync', () => cluster.registration().isr.includes(3));
+  expect(cluster.recordsOn(3)).toEqual(CLEAN);
+  await cluster.run(CLEANING_MS);
+  expect(cluster.disk(3).list(log.directory)).not.toContain('ottla-incomplete');
+});
+
 test('a new replica keeps its records until the next leader responds', async () => {
   const cluster = await CompactedCluster.of([1, 2], ONE_BATCH_PER_FETCH);
   cluster.start(3);

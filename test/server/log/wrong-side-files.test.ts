@@ -1,0 +1,244 @@
+/** Goal: a wrong checkpoint, index or clean shutdown file costs no record, and brings no deleted key back. */
+import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/topic-configs.ts';
+import { BatchBuilder, type BatchOptions } from '../../../src/common/records/batch-builder.ts';
+import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
+import { dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
+import { LogManager } from '../../../src/server/log/log-manager.ts';
+import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
+import { offsetFileName } from '../../../src/server/log/segments/log-files.ts';
+import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
+import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
+import { contentsOf, setUp } from './harness.ts';
+
+const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
+const CLEAN_SHUTDOWN = '/data/.kafka_cleanshutdown';
+const COMPACT = { cleanupPolicy: ['compact'], deleteRetentionMs: 1000 } as const;
+const pathOf = (offset: number, suffix = '.log'): string => `/data/t-0/${offsetFileName(offset, suffix)}`;
+
+class Broker {
+  readonly clock = new SimulatedClock();
+  readonly disk: SimulatedFileSystem;
+  readonly #config: LogConfig;
+  manager!: LogManager;
+  log!: PartitionLog;
+
+  constructor(config: Partial<LogConfig> = {}, seed = 1) {
+    this.disk = new SimulatedFileSystem({ clock: this.clock, random: seededRandom(seed) });
+    this.#config = { ...DEFAULT_LOG_CONFIG, ...config };
+    this.disk.makeDirectory('/data');
+    this.disk.writeFileAtomically('/data/meta.properties', `directory.id=${TOPIC_ID}\n`);
+    this.start();
+  }
+
+  start(cleanerDedupeBufferBytes = 1 << 20): void {
+    const environment = { ...setUp({ fileSystem: this.disk }).environment, clock: this.clock };
+    const options = { directories: ['/data'], configOf: () => this.#config, verifyTransactions: () => false };
+    this.manager = LogManager.open({ ...options, environment, cleanerDedupeBufferBytes });
+    this.log = this.manager.getOrCreate('t', 0, TOPIC_ID);
+    this.log.updateHighWatermark(this.log.logEndOffset);
+  }
+
+  kill(): void {
+    this.manager.abandon();
+    this.disk.kill();
+  }
+
+  /** Appends one batch for each `key=value`. A key alone is a tombstone. */
+  add(records: string, epoch = 0, options?: BatchOptions): void {
+    for (const [key = '', value] of records.split(' ').map((record) => record.split('='))) {
+      const builder = new BatchBuilder();
+      builder.append(this.clock.nowMs(), Buffer.from(key), value === undefined ? null : Buffer.from(value));
+      this.log.appendAsLeader(builder.finish(options), epoch);
+    }
+    this.log.updateHighWatermark(this.log.logEndOffset);
+  }
+
+  /** Compacts all records, and lets the delete retention pass. */
+  compact(): void {
+    this.log.roll();
+    this.manager.cleaner.cleanNow(this.log);
+    this.clock.runFor(COMPACT.deleteRetentionMs);
+  }
+
+  /** Returns a function that puts the files of the partition back that are gone by then, as a refreshed backup has them. */
+  backUp(): () => void {
+    const files = this.disk
+      .list('/data/t-0')
+      .map((name) => [`/data/t-0/${name}`, this.disk.readFile(`/data/t-0/${name}`)] as const);
+    return () => {
+      for (const [path, bytes] of files) if (!this.disk.exists(path)) this.disk.writeFileAtomically(path, bytes);
+    };
+  }
+}
+
+describe('a stale clean shutdown file', () => {
+  test.each(['the same', 'a new'])('keeps the records that followed in %s segment', (segment) => {
+    const broker = new Broker();
+    broker.add('a=1 b=2');
+    broker.manager.close(1);
+    const marker = broker.disk.readFile(CLEAN_SHUTDOWN);
+    broker.start();
+    if (segment === 'a new') broker.log.roll();
+    broker.add('c=3');
+    broker.kill();
+    broker.disk.writeFileAtomically(CLEAN_SHUTDOWN, marker);
+    broker.start();
+    expect([
+      contentsOf(broker.log),
+      broker.manager.corruptionRegistry.all.filter(({ kind }) => kind !== 'rebuilt'),
+    ]).toEqual([['0:1', '1:2', '2:3'], []]);
+  });
+
+  test('does not come back with a power failure', () => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.manager.close(1);
+    broker.start();
+    expect([...broker.disk.durableFiles('/data').keys()]).not.toContain('.kafka_cleanshutdown');
+  });
+});
+
+describe("a cleaner's checkpoint above records that were never compacted", () => {
+  test.each([1 << 20, 200])('brings no key back, with a map of %i bytes', (mapBytes) => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1 c=1 d=1 a b c d');
+    broker.manager.close(1);
+    broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 8\n');
+    broker.start(mapBytes);
+    for (let pass = 0; pass < 6; pass++) {
+      broker.add('other=x');
+      broker.compact();
+      const records = contentsOf(broker.log);
+      for (let key = 0; key < 4; key++) expect(records.includes(`${key}:1`)).toBe(records.includes(`${key + 4}:null`));
+    }
+    expect(contentsOf(broker.log)).toEqual(['13:x']);
+  });
+
+  test('does not outlast the renames of its compaction in a power failure', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 a=2');
+    broker.log.roll();
+    broker.manager.cleaner.start();
+    expect(broker.clock.runUntil(() => broker.log.cleanerCheckpoint === 2, 60_000)).toBe(true);
+    expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toEqual(
+      broker.disk.readFile(pathOf(0)),
+    );
+  });
+});
+
+test('a segment that the checkpoint lies in is dirty', () => {
+  const broker = new Broker({ ...COMPACT, maxCompactionLagMs: 10 });
+  broker.add('a=1 a=2 a=3');
+  broker.log.roll();
+  const range = dirtyRange(broker.log.cleanable(), 1, broker.clock.nowMs() + 11);
+  expect(range).toEqual({ firstDirtyOffset: 1, endOffset: 3, dirtyRatio: 1, isOverdue: true });
+});
+
+test('a loss stays reported when the cleaner passes it without finding records', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1');
+  broker.compact();
+  broker.add('b=1');
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.remove(pathOf(1));
+  broker.start();
+  broker.compact();
+  expect(broker.log.cleanerCheckpoint).toBe(2);
+  broker.manager.close(1);
+  broker.start();
+  expect(broker.manager.corruptionRegistry.all).toMatchObject([{ kind: 'missing', firstOffset: 1, nextOffset: 2 }]);
+});
+
+test('lost leader epochs are rebuilt, although the last segment with bytes has no valid batch', () => {
+  const broker = new Broker({ flushMessages: 1 });
+  for (const records of ['a=1', 'b=1']) {
+    broker.add(records, 3);
+    broker.log.roll();
+  }
+  broker.manager.checkpoint();
+  broker.kill();
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '');
+  broker.disk.flipBit(pathOf(1), 62, 0);
+  broker.disk.remove(pathOf(1, '.index'));
+  broker.start();
+  expect(broker.log.epochForOffset(0)).toBe(3);
+});
+
+describe('a refreshed backup', () => {
+  test.each(['a stop', 'a kill'])('keeps the records that replaced a truncated segment, after %s', (end) => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.add('b=old');
+    broker.log.roll();
+    broker.add('c=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.add('b=2 c=3 d=4', 1);
+    if (end === 'a stop') broker.manager.close(1);
+    else broker.kill();
+    refresh();
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3', '3:4']);
+  });
+
+  test('does not bring back the abort of a transaction whose marker is compacted away', () => {
+    const broker = new Broker(COMPACT);
+    const transact = (records: string, producerEpoch: number, isCommit: boolean): void => {
+      broker.add(records, 0, { producerId: 1, producerEpoch, baseSequence: 0, isTransactional: true });
+      const marker = { producerId: 1, producerEpoch, isCommit, coordinatorEpoch: 0 };
+      broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+    };
+    transact('a=aborted', 0, false);
+    transact('a=committed', 1, true);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    for (let pass = 0; pass < 3; pass++) {
+      broker.add('other=x');
+      broker.compact();
+    }
+    broker.manager.close(1);
+    expect(broker.disk.exists(pathOf(0, '.txnindex'))).toBe(false);
+    refresh();
+    broker.start();
+    expect(broker.log.abortedTransactions(0, broker.log.logEndOffset)).toEqual([]);
+  });
+});
+
+test.each([1, 2, 3, 4, 5, 6])('a flushed log keeps its directory in a power failure (seed %i)', (seed) => {
+  const broker = new Broker({}, seed);
+  broker.add('a=1');
+  if (seed % 2 === 0) broker.log.flush();
+  else broker.log.flushInBackground();
+  broker.clock.runFor(100);
+  expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toHaveLength(broker.log.sizeBytes);
+});
+
+test('a search by time goes on after a segment whose late records were deleted', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  const timestamp = broker.clock.nowMs();
+  const early = new BatchBuilder();
+  early.append(timestamp - 10, null, null);
+  broker.log.appendAsLeader(early.finish(), 0);
+  broker.log.roll();
+  broker.add('c=3');
+  broker.log.deleteRecordsBefore(1);
+  expect(broker.log.offsetForTimestamp(timestamp)?.offset).toBe(2);
+});
+
+test('a broken invariant is named, fails the data directory, and deletes nothing', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.log.roll();
+  const files = broker.disk.list('/data/t-0');
+  expect(() => broker.log.assert(false, 'the sun rises')).toThrow('t-0 breaks the invariant "the sun rises"');
+  expect(() => broker.add('b=2')).toThrow('is closed');
+  expect(() => broker.log.deleteRecordsBefore(1)).toThrow('is closed');
+  broker.manager.close(1);
+  expect([broker.disk.list('/data/t-0'), broker.disk.exists(CLEAN_SHUTDOWN)]).toEqual([files, false]);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1']);
+});
