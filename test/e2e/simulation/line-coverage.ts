@@ -1,6 +1,6 @@
 /** Counts the lines of the bundled server that have run. Comments, types and lines with only brackets are not counted. */
 import { readFileSync } from 'node:fs';
-import { type Profiler, Session } from 'node:inspector';
+import { Session } from 'node:inspector/promises';
 import { fileURLToPath } from 'node:url';
 
 const DIRECTORIES = [
@@ -14,44 +14,35 @@ const DIRECTORIES = [
   'share',
 ];
 
-export class LineCoverage {
-  readonly #session = new Session();
+export const COUNTED_SUFFIX = '?counted';
 
-  /** Code that has run before, such as that at the top of a module, counts as reached. */
-  constructor() {
-    this.#session.connect();
-    this.#session.post('Profiler.enable');
-    this.#session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-  }
-
-  /** A line for each directory, and below it the files with the most lines that were not reached. */
-  describe(bundleUrl: string): string {
-    const source = readFileSync(fileURLToPath(bundleUrl), 'utf8');
-    const files = countLines(source, this.#missedPositions(bundleUrl, source.length));
-    return DIRECTORIES.map((directory) => {
-      const own = [...files].filter(([path]) => path.startsWith(`src/server/${directory}/`));
-      const total = own.reduce((sum, [, lines]) => sum + lines.total, 0);
-      const reached = total - own.reduce((sum, [, { missed }]) => sum + missed.length, 0);
-      const worst = own.sort(([, a], [, b]) => b.missed.length - a.missed.length).slice(0, 5);
-      const rows = worst.map(([path, { missed }]) => `${String(missed.length).padStart(8)}  ${path}\n`);
-      return `${directory}: ${((100 * reached) / total).toFixed(1)}% of ${total} lines\n${rows.join('')}`;
-    }).join('');
-  }
-
-  #missedPositions(bundleUrl: string, length: number): Uint8Array {
-    let scripts: Profiler.ScriptCoverage[] = [];
-    this.#session.post('Profiler.takePreciseCoverage', (_, coverage) => {
-      scripts = coverage.result;
-    });
-    const ranges = scripts
-      .filter(({ url }) => url === bundleUrl)
-      .flatMap(({ functions }) => functions.flatMap((each) => each.ranges));
-    const missed = new Uint8Array(length);
-    // An inner range overrides the one around it.
-    ranges.sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset);
-    for (const { startOffset, endOffset, count } of ranges) missed.fill(Number(count === 0), startOffset, endOffset);
-    return missed;
-  }
+/**
+ * Runs the bundle again, because V8 reports functions that never ran only for code that it loads while it counts. Returns a line for each
+ * directory, and below it the files with the most lines that were not reached.
+ */
+export async function countLinesOf(bundleUrl: string): Promise<string> {
+  const session = new Session();
+  session.connect();
+  await session.post('Profiler.enable');
+  await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
+  const url = bundleUrl + COUNTED_SUFFIX;
+  await import(url);
+  const { result } = await session.post('Profiler.takePreciseCoverage');
+  const ranges = result.filter((script) => script.url === url).flatMap(({ functions }) => functions.flatMap((each) => each.ranges));
+  const source = readFileSync(fileURLToPath(bundleUrl), 'utf8');
+  const missedPositions = new Uint8Array(source.length).fill(1);
+  // An inner range overrides the one around it.
+  ranges.sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset);
+  for (const { startOffset, endOffset, count } of ranges) missedPositions.fill(Number(count === 0), startOffset, endOffset);
+  const files = countLines(source, missedPositions);
+  return DIRECTORIES.map((directory) => {
+    const own = [...files].filter(([path]) => path.startsWith(`src/server/${directory}/`));
+    const total = own.reduce((sum, [, lines]) => sum + lines.total, 0);
+    const reached = total - own.reduce((sum, [, { missed }]) => sum + missed.length, 0);
+    const worst = own.sort(([, a], [, b]) => b.missed.length - a.missed.length).slice(0, 5);
+    const rows = worst.map(([path, { missed }]) => `${String(missed.length).padStart(8)}  ${path}\n`);
+    return `${directory}: ${((100 * reached) / total).toFixed(1)}% of ${total} lines\n${rows.join('')}`;
+  }).join('');
 }
 
 function countLines(source: string, missedPositions: Uint8Array): Map<string, { total: number; missed: string[] }> {

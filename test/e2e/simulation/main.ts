@@ -12,7 +12,7 @@ import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { REPRO_PREFIX } from '../../support/repeat.ts';
 import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
-import { LineCoverage } from './line-coverage.ts';
+import { COUNTED_SUFFIX, countLinesOf } from './line-coverage.ts';
 import { type Load, planOf } from './plan.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
 import { describeBranches } from './rare-branches.ts';
@@ -48,6 +48,7 @@ function loadOption(): Load | 'registry' | undefined {
 const load = loadOption();
 const loadArgs = load === 'registry' ? ['--load', load] : [];
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
+const countsLines = process.argv.includes('--lines');
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
 
 // The simulation creates many errors, and their stack traces would take most of the time.
@@ -127,8 +128,7 @@ async function main(): Promise<void> {
   const from = numberOption('from', Number(single ?? 1));
   const count = numberOption('seeds', single === undefined ? DEFAULT_SEEDS : 1);
   const startedAt = performance.now();
-  const lineCoverage = process.argv.includes('--lines') ? new LineCoverage() : undefined;
-  if (isTraced || lineCoverage !== undefined) {
+  if (isTraced || countsLines) {
     const untilMs = startedAt + 1000 * numberOption('seconds', Number.MAX_SAFE_INTEGER);
     for (const seed of numbers(from, count, () => performance.now() >= untilMs)) {
       const { failures } = await runSeed(seed);
@@ -136,7 +136,6 @@ async function main(): Promise<void> {
       if (failures.length > 0 || isTraced)
         process.stdout.write(`${failures.join('\n') || `seed ${seed}: no failure`}\n`);
     }
-    if (lineCoverage !== undefined) process.stdout.write(lineCoverage.describe(import.meta.url));
     return;
   }
   const { seeds, failed, coverage, branches, cpuMs } = await runAll(from, count);
@@ -156,4 +155,5 @@ async function main(): Promise<void> {
 if (watchForEndlessRuns()) {
   // This is the thread that watches for endless runs.
 } else if (process.argv.includes('--worker')) serveSeeds(runSeed);
+else if (countsLines && !import.meta.url.endsWith(COUNTED_SUFFIX)) process.stdout.write(await countLinesOf(import.meta.url));
 else await main();

@@ -496,7 +496,6 @@ describe('a full disk', () => {
   test('an append throws KAFKA_STORAGE_ERROR, leaves no bytes behind, and works again later', () => {
     const { fileSystem, room } = smallDisk();
     const { open, directory } = setUp({ fileSystem });
-    fileSystem.makeDirectory(directory, true);
     const log = open();
     const producer = { producerId: 1, producerEpoch: 0 };
     log.appendAsLeader(keyedBatchOf(['a'], { ...producer, baseSequence: 0 }), 0);
