@@ -81,10 +81,14 @@ export class Copier {
   async #fetch(partition: TopicPartition, position: number): Promise<Input | undefined> {
     const { client } = this.#member;
     const { name, topicId, index } = partition;
-    const leaderId = client.partition(name, index)?.leaderId ?? client.anyNode();
+    const { leaderId = client.anyNode(), leaderEpoch: currentLeaderEpoch = -1 } = client.partition(name, index) ?? {};
     const partitionMaxBytes = this.#pipeline.isCalm ? 100_000 : 1000;
     const topics = [
-      { topic: name, topicId, partitions: [{ partition: index, fetchOffset: position, partitionMaxBytes }] },
+      {
+        topic: name,
+        topicId,
+        partitions: [{ partition: index, currentLeaderEpoch, fetchOffset: position, partitionMaxBytes }],
+      },
     ];
     const body = { maxWaitMs: 0, minBytes: 1, isolationLevel: 1, sessionEpoch: -1, topics };
     const lane = `input ${index}`;
@@ -97,7 +101,7 @@ export class Copier {
       };
       const response = await client.request(leaderId, listOffsetsRequest, listOffsetsResponse, earliest, lane);
       const nextOffset = response?.topics[0]?.partitions[0]?.offset ?? -1;
-      return nextOffset > position ? { partition, offsets: [], nextOffset } : undefined;
+      if (nextOffset > position) return { partition, offsets: [], nextOffset };
     }
     if (result?.errorCode !== 0 || result.records === null) {
       await client.backOff();
