@@ -145,6 +145,17 @@ test('a known producer gets OUT_OF_ORDER_SEQUENCE_NUMBER after a rejected batch,
   expect(await send(connection, batch('c', 2))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
 });
 
+// librdkafka bumps its epoch after OUT_OF_ORDER_SEQUENCE_NUMBER, and sends all unacknowledged batches again.
+test('a written batch is written again in a new epoch, as by Kafka', async () => {
+  const { broker, connection } = await withTopic();
+  for (const records of [batch('a', 0), batch('b', 1)]) await send(connection, records);
+  await broker.fault({ api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', times: 2 });
+  for (const records of [batch('b', 1), batch('c', 2)]) await send(connection, records);
+  expect(await send(connection, batch('d', 3))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  expect(await send(connection, batch('bcd', 0, { producerEpoch: 1 }))).toBe('NONE');
+  expect(await readAll(connection, 't', 0)).toEqual([...'abbcd']);
+});
+
 describe('RejectedSequences', () => {
   const NOT_LEADER = ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const partition = (index: number) => ({

@@ -169,6 +169,21 @@ describe('replication', () => {
   });
 });
 
+// librdkafka sends this abort when its AddPartitionsToTxn has timed out. Kafka 4.4 gives the same responses.
+test.each([
+  { transactionVersion: 0, epoch: 0, response: 'INVALID_TXN_STATE' },
+  { transactionVersion: 2, epoch: 1, response: '1:2' },
+])(
+  'with transaction version $transactionVersion, an abort without partitions after a commit gets $response',
+  ({ transactionVersion, epoch, response }) => {
+    const harness = new Harness();
+    harness.add(0);
+    harness.end(0, true, transactionVersion);
+    harness.answerMarkers();
+    expect(harness.end(epoch, false, transactionVersion)).toEqual([response]);
+  },
+);
+
 describe('markers', () => {
   test('they follow the response in the same turn', () => {
     const harness = new Harness();
