@@ -4,6 +4,7 @@
 export type TunableConstant =
   | 'cleanerBytesPerStep'
   | 'cleanerMapBytes'
+  | 'maxLogsPerTick'
   | 'maxOpenFiles'
   | 'metadataCleaningIntervalMs'
   | 'repairBytesPerStep';

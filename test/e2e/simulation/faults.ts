@@ -1,7 +1,8 @@
+import { randomUuid } from '../../../src/common/base/random.ts';
 import type { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
-import { loseRecords } from './file-damage.ts';
+import { damageMetadata, loseRecords } from './file-damage.ts';
 import { flipBitOf } from './flipped-bit.ts';
 import { NetworkFaults } from './network-faults.ts';
 import { pick, someOf } from './plan.ts';
@@ -47,6 +48,7 @@ export class Faults {
   #forgetful: { readonly node: SimulatedNode; readonly life: number } | undefined;
   /** Happens when the process of the forgetful node has ended. */
   #afterEnd: (() => void) | undefined;
+  #metadataEndAtLoss = 0;
   #isOver = false;
   #maxSkewMs = 0;
   /** The number of faults that happened. */
@@ -87,6 +89,8 @@ export class Faults {
       ending((node) => this.#breakDisk(node)),
       ending((node) => this.#flipBit(node)),
       ending((node) => this.#loseDirectory(node)),
+      ending((node) => this.#damageMetadata(node)),
+      ending((node) => this.#replaceDisk(node)),
       () => this.#end(this.#quorumLeader(), (node) => this.#disruptElection(node)),
       () => this.#pause(victim()),
       () => this.#jumpClock(),
@@ -165,9 +169,10 @@ export class Faults {
       if (node.life === life) this.#afterEnd?.();
       this.#afterEnd = undefined;
     }
-    if (node.life === life || !node.isReady) return;
+    if (node.life === life || !node.isReady || node.server?.internals.raft.highWatermark === undefined) return;
+    if (node.server.internals.raft.logEndOffset < this.#metadataEndAtLoss) return;
     // Such a replica is in the ISR for a moment, to hand the partition over.
-    if (node.server?.view.lostReplicas().some(({ state }) => state === 'waiting' || state === 'copying')) return;
+    if (node.server.view.lostReplicas().some(({ state }) => state === 'waiting' || state === 'copying')) return;
     const replicated = newestPartitions(this.#cluster).filter(({ replicas }) => replicas.includes(node.id));
     if (replicated.every(({ isr }) => isr.includes(node.id)) && !this.#options.oracle.hasDamage) {
       this.#forgetful = undefined;
@@ -384,7 +389,6 @@ export class Faults {
     if (partition === undefined || !this.#canBeReplaced(node) || oracle.hasDamage) return false;
     // A node that has no checkpoint of the first records waits for the other replicas only for a while.
     node.server?.internals.logManager.checkpoint();
-    const { directory, highWatermark } = partition.log;
     const stopped = random.int(3) === 0 ? [node] : nodes;
     const end = (one: SimulatedNode): boolean => (random.int(2) === 0 && this.#close(one)) || this.#kill(one);
     const soon = (run: () => void): void =>
@@ -392,15 +396,49 @@ export class Faults {
     const forgetful = { node, life: node.life };
     this.#forgetful = forgetful;
     this.#afterEnd = () => {
+      const { directory, highWatermark } = partition.log;
       if (!node.disk.isDirectory(directory)) return;
       this.#cluster.trace(loseRecords(node.disk, directory, random, highWatermark));
       oracle.lost(node, partition);
+      // After a clean shutdown, the log keeps its end offset, and has a gap before it.
+      if (!node.wasKilled)
+        oracle.damaged(partition, {
+          directory,
+          firstOffset: 0,
+          nextOffset: partition.log.logEndOffset,
+          secretUntilMs: 0,
+        });
       this.lostDirectoryCount++;
       for (const one of stopped) soon(() => this.#cluster.start(one));
       if (random.int(2) === 0) soon(() => this.#forgetful === forgetful && node.isRunning && end(node));
     };
     for (const one of stopped) end(one);
     this.check();
+    return true;
+  }
+
+  // Two of three voters may have had a committed record, so the others must not fail until this one has it again.
+  #damageMetadata(node: SimulatedNode): boolean {
+    const { random, nodes } = this.#cluster;
+    const voterCounts = nodes.map(({ server }) => server?.internals.raft.status.voters.length ?? 0);
+    if (!this.#canBeReplaced(node) || (node.isController && Math.min(...voterCounts) < 3)) return false;
+    this.#forgetful = { node, life: node.life };
+    this.#metadataEndAtLoss = node.server?.internals.raft.logEndOffset ?? 0;
+    this.#cluster.kill(node);
+    this.#cluster.trace(damageMetadata(node.disk, this.#cluster.metadataDirectoryOf(node), random));
+    this.#cluster.start(node);
+    return true;
+  }
+
+  #replaceDisk(node: SimulatedNode): boolean {
+    if (node.isController || !this.#canBeReplaced(node) || this.#options.oracle.hasDamage) return false;
+    const partitions = [...(node.server?.internals.replicaManager.partitions() ?? [])];
+    this.#forgetful = { node, life: node.life };
+    this.#cluster.kill(node);
+    this.#cluster.trace(`${node.host} gets a new disk`);
+    node.disk.wipe();
+    node.directoryId = randomUuid(this.#cluster.random);
+    for (const partition of partitions) this.#options.oracle.lost(node, partition);
     return true;
   }
 

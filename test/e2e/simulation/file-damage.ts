@@ -1,5 +1,6 @@
 /** What people and tools do to the files of a stopped broker. Each function returns what it did, in words. */
 import type { Random } from '../../../src/common/base/random.ts';
+import { BATCH_HEADER_SIZE, MAGIC_AT } from '../../../src/common/records/record-batch.ts';
 import { LOG_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
 import { pick } from './plan.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
@@ -107,4 +108,16 @@ export function loseRecords(disk: SimulatedFileSystem, directory: string, random
   if (how === 'is removed') disk.removeDirectory(directory);
   disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
   return `${directory} ${how}${how === 'loses its end' ? ` from ${Number(from)} on` : ''}`;
+}
+
+/** Flips a bit in the records of the metadata log, or empties one of the two files with the vote. */
+export function damageMetadata(disk: SimulatedFileSystem, directory: string, random: Random): string {
+  const names = disk.list(directory).filter((name) => /\.log$|^quorum-state$/.test(name));
+  const path = `${directory}/${pick(random, names)}`;
+  if (!path.endsWith(LOG_SUFFIX)) disk.writeFileAtomically(path, '');
+  else {
+    // The first batch of a segment has at least these bytes, and a change of them is always noticed.
+    disk.flipBit(path, MAGIC_AT + random.int(BATCH_HEADER_SIZE - MAGIC_AT), random.int(8));
+  }
+  return `${path} is damaged`;
 }

@@ -28,12 +28,15 @@ export async function countLinesOf(bundleUrl: string): Promise<string> {
   const url = bundleUrl + COUNTED_SUFFIX;
   await import(url);
   const { result } = await session.post('Profiler.takePreciseCoverage');
-  const ranges = result.filter((script) => script.url === url).flatMap(({ functions }) => functions.flatMap((each) => each.ranges));
+  const ranges = result
+    .filter((script) => script.url === url)
+    .flatMap(({ functions }) => functions.flatMap((each) => each.ranges));
   const source = readFileSync(fileURLToPath(bundleUrl), 'utf8');
   const missedPositions = new Uint8Array(source.length).fill(1);
   // An inner range overrides the one around it.
   ranges.sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset);
-  for (const { startOffset, endOffset, count } of ranges) missedPositions.fill(Number(count === 0), startOffset, endOffset);
+  for (const { startOffset, endOffset, count } of ranges)
+    missedPositions.fill(Number(count === 0), startOffset, endOffset);
   const files = countLines(source, missedPositions);
   return DIRECTORIES.map((directory) => {
     const own = [...files].filter(([path]) => path.startsWith(`src/server/${directory}/`));

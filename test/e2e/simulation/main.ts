@@ -155,5 +155,6 @@ async function main(): Promise<void> {
 if (watchForEndlessRuns()) {
   // This is the thread that watches for endless runs.
 } else if (process.argv.includes('--worker')) serveSeeds(runSeed);
-else if (countsLines && !import.meta.url.endsWith(COUNTED_SUFFIX)) process.stdout.write(await countLinesOf(import.meta.url));
+else if (countsLines && !import.meta.url.endsWith(COUNTED_SUFFIX))
+  process.stdout.write(await countLinesOf(import.meta.url));
 else await main();

@@ -1,6 +1,6 @@
 import { OPERATION_MUTATIONS } from '../../admin/operations/mutations.ts';
+import { CLIENT_MUTATIONS } from './clients/mutations.ts';
 import { IDLE_MUTATIONS } from './idle-mutations.ts';
-import type { Load } from './plan.ts';
 import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
 import { REVERTED_FIXES } from './reverted-fixes.ts';
 import { SHARE_MUTATIONS } from './share/mutations.ts';
@@ -13,8 +13,6 @@ export interface Mutation {
   /** The source text to replace; the file must have it exactly once. */
   readonly from: string;
   readonly to: string;
-  /** Only seeds with these clients can find the mutation. */
-  readonly load?: Load | 'registry';
   /** The tests that must find the mutation: those of a first-tier file whose names match. */
   readonly test?: { readonly file: string; readonly name: string };
 }
@@ -234,8 +232,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'segments that were never synced are replaced',
     file: 'src/server/log/cleaning/log-cleaner.ts',
-    from: 'if (log.recoveryPoint < endOffset) {',
-    to: 'if (log.recoveryPoint < 0) {',
+    from: 'if (log.recoveryPoint < endOffset) yield*',
+    to: 'if (log.recoveryPoint < 0) yield*',
   },
   {
     name: 'a compacted segment replaces others before it is on the disk',
@@ -252,14 +250,14 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'compaction drops a tombstone at once',
     file: 'src/server/log/cleaning/batch-filter.ts',
-    from: '(cursor.valueLength >= 0 || keepsTombstones)',
-    to: 'cursor.valueLength >= 0',
+    from: '|| keepsTombstones ||',
+    to: '||',
   },
   {
     name: 'compaction drops tombstones and markers that an absent replica needs',
     file: 'src/server/log/cleaning/batch-filter.ts',
-    from: 'const isExpired = isReplicated && ',
-    to: 'const isExpired = ',
+    from: 'return isReplicated && ',
+    to: 'return ',
   },
   {
     name: 'compaction drops the last sequence number of a producer',
@@ -336,7 +334,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a follower keeps the gap that a power failure left',
     file: 'src/server/broker/partitions/partition.ts',
-    from: '    if (first !== undefined) this.log.truncateTo(first.firstOffset);\n',
+    from: '    this.#truncateAtCorruption();\n',
     to: '',
   },
   {
@@ -363,10 +361,11 @@ export const MUTATIONS: readonly Mutation[] = [
     from: '    if (awaited.length > 0) {\n',
     to: '    if (false) {\n',
   },
-  ...TRANSACTION_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'transactions' })),
-  ...SHARE_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'share' })),
+  ...TRANSACTION_MUTATIONS,
+  ...SHARE_MUTATIONS,
+  ...CLIENT_MUTATIONS,
   ...IDLE_MUTATIONS,
   ...REVERTED_FIXES,
-  ...REGISTRY_MUTATIONS.map((mutation): Mutation => ({ ...mutation, load: 'registry' })),
+  ...REGISTRY_MUTATIONS,
   ...OPERATION_MUTATIONS,
 ];

@@ -39,6 +39,7 @@ const PROPERTIES: Readonly<Record<string, readonly [number, ...number[]]>> = {
   'replica.lag.time.max.ms': [600, 1200, 1200, 30_000],
   'replica.fetch.max.bytes': [150, 600, 1_048_576],
   'replica.high.watermark.checkpoint.interval.ms': [300, 5000],
+  'max.incremental.fetch.session.cache.slots': [1, 1000, 1000],
   'num.replica.fetchers': [1, 1, 2],
   'leader.imbalance.check.interval.seconds': [2, 300],
   'log.flush.offset.checkpoint.interval.ms': [300, 2000, 60_000],
@@ -93,6 +94,8 @@ export function planOf(seed: number, brokerCount?: number): Plan {
       nodeCount,
       controllerCount: pick(random, [0, 0, 0, 1, 3]),
       diskLayout: pick<DiskLayout>(random, ['one directory', 'one directory', 'metadata apart', 'two log dirs']),
+      quorum: pick(random, ['dynamic', 'dynamic', 'static', 'joining']),
+      hasRacks: random.int(3) === 0,
       hasSmallDisks: random.int(2) === 0,
       properties,
       // Without eager logs, each log gets its directory with its first record, as in a large data directory.
@@ -101,6 +104,7 @@ export function planOf(seed: number, brokerCount?: number): Plan {
     constants: {
       cleanerBytesPerStep: pick(random, [100, 400, 262_144]),
       cleanerMapBytes: pick(random, [600, 134_217_728]),
+      maxLogsPerTick: pick(random, [1, 16]),
       maxOpenFiles: pick(random, [10, 4000]),
       metadataCleaningIntervalMs: pick(random, [500, 2000]),
       repairBytesPerStep: pick(random, [1, 8_388_608]),

@@ -37,7 +37,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${BROKER}/node-components.ts`,
     from: 'lostMarkers.get().find();',
     to: ';',
-    load: 'transactions',
   },
   // 6e72c6565
   {
@@ -45,7 +44,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${LOG}/recovery/transaction-outcome-checker.ts`,
     from: 'this.#initialEndOffset = core.logEndOffset;',
     to: 'this.#initialEndOffset = 0;',
-    load: 'transactions',
   },
   // 6e72c6565
   {
@@ -53,7 +51,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: 'src/server/coordinator-common/runtime.ts',
     from: 'skipCorruptRange: () => shard.skipCorruptRange(),',
     to: 'skipCorruptRange: () => {},',
-    load: 'transactions',
   },
   // 6e72c6565
   {
@@ -82,7 +79,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: LOST_MARKERS,
     from: 'const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, past));',
     to: 'const mayBeEarlier = false;',
-    load: 'transactions',
   },
   // 25c5821bd
   {
@@ -104,7 +100,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: LOST_MARKERS,
     from: ' && !wasClockSetBack(history, log, open);',
     to: ';',
-    load: 'transactions',
   },
   // 6893af36d
   {
@@ -138,8 +133,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'lost leader epochs are not rebuilt when the last segment is corrupt',
     file: LOG_LOADER,
-    from: '(last.health.corruptRanges.length > 0 && latestEpoch >= 0)',
-    to: 'last.health.corruptRanges.length > 0',
+    from: 'earliest?.startOffset ?? logEndOffset) >',
+    to: 'earliest?.startOffset ?? 0) >',
   },
   // 6893af36d
   {
@@ -191,7 +186,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a new replica of a compacted log continues with another leader, and misses its tombstones',
     file: `${BROKER}/partitions/partition.ts`,
-    from: "    if (config.cleanupPolicy.includes('compact') && logEndOffset > logStartOffset) return false;\n",
+    from: "    if (this.log.config.cleanupPolicy.includes('compact')) return false;\n",
     to: '',
   },
   // 51154c448
@@ -227,7 +222,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
     const markerMs = needsMarker ? previousMarkerMs(log, { ...open, producerEpoch: -1 }) : undefined;
     if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, { producerEpoch: Infinity }, markerMs));`,
-    load: 'transactions',
   },
   // 27030bcfc
   {
@@ -240,7 +234,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
         .flatMap(({ record, completeTimeMs }) => [record.startTimeMs, record.updateTimeMs, completeTimeMs ?? record.updateTimeMs]);
       return times.some((timeMs, i) => i >= times.length - 3 && timeMs < Math.max(...times.slice(0, i)));
     });`,
-    load: 'transactions',
   },
   // 7d7dbefe4; disk errors were guarded against before.
   {
@@ -260,29 +253,22 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: "the cleaner's checkpoint stays above the end of a log that has lost records",
     file: `${LOG}/log-appender.ts`,
-    from: '    this.#core.onRecordsReplaced?.(this.#core.logEndOffset);\n',
+    from: '    this.#core.markDirtyFrom(this.#core.logEndOffset);\n',
     to: '',
   },
   // 2153fe923
   {
     name: "the cleaner's checkpoint stays above the log end after a truncation inside a batch",
     file: `${LOG}/log-appender.ts`,
-    from: 'this.#core.onRecordsReplaced?.(this.#core.logEndOffset);',
-    to: 'if (!this.hasAppended) this.#core.onRecordsReplaced?.(this.#core.logEndOffset);\n    this.hasAppended = true;',
-  },
-  // 2153fe923
-  {
-    name: "a failed write of the cleaner's rewound checkpoint is not repeated",
-    file: `${LOG}/cleaning/log-cleaner.ts`,
-    from: '      this.#checkpoints.set(topicPartition, previous);\n',
-    to: '',
+    from: 'this.#core.markDirtyFrom(this.#core.logEndOffset);',
+    to: 'if (!this.hasAppended) this.#core.markDirtyFrom(this.#core.logEndOffset);\n    this.hasAppended = true;',
   },
   // 2153fe923
   {
     name: "a log gets the cleaner's checkpoint of its former data directory",
     file: `${LOG}/log-manager.ts`,
-    from: 'manager.cleaner.loadCheckpoints([...initialOffsets.cleanerOffsets].filter(([name]) => logs.has(name)));',
-    to: ';',
+    from: 'cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name),',
+    to: 'cleanedOffset: this.#directories.online.map((each) => each.initialOffsets.cleanerOffsets.get(name)).findLast(Boolean),',
   },
   // b0f06456a
   {
@@ -290,5 +276,96 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: 'src/server/metadata/controller/partitions/partition-change.ts',
     from: 'partition.lastKnownElr.find((id) => next.replicas.includes(id));',
     to: 'partition.lastKnownElr[0];',
+  },
+  // The other fixes of 0.9.0.
+  {
+    name: 'a stale clean shutdown file drops the records after its offset',
+    file: LOG_LOADER,
+    from: '&& markShiftedBatch(last, closedEnd);',
+    to: ';',
+  },
+  {
+    name: 'a power failure brings the clean shutdown file back',
+    file: `${LOG}/directories/data-directory.ts`,
+    from: '      if (this.hadCleanShutdown) fileSystem.syncDirectory(path);\n',
+    to: '',
+  },
+  {
+    name: "the cleaner's checkpoint reaches the disk before the renames of its segments",
+    file: `${LOG}/cleaning/log-cleaner.ts`,
+    from: '    yield* this.#flush(log, 0, waitsForDisk);\n',
+    to: '',
+  },
+  {
+    name: 'compaction drops a tombstone whose older records it does not look for',
+    file: `${LOG}/cleaning/batch-filter.ts`,
+    from: '  if (cursor.keyLength < 0) return false;\n',
+    to: '  if (cursor.keyLength < 0 || (cursor.valueLength < 0 && !keepsTombstones)) return false;\n',
+  },
+  {
+    name: 'a compacted replica that has lost its end continues where it is',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: '(this.#isCopying || this.#environment.hasLostRecords(this))',
+    to: 'this.#isCopying',
+  },
+  {
+    name: 'a compacted replica with a gap continues before that gap',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: "first?.kind === 'missing' &&",
+    to: 'false &&',
+  },
+  {
+    name: 'a rebuilt replica continues with another leader after a restart',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: 'isEmpty || log.isIncomplete ||',
+    to: 'isEmpty ||',
+  },
+  {
+    name: 'a repair takes a compacted range without its tombstones',
+    file: `${BROKER}/partitions/replication/corruption-repair.ts`,
+    from: '&& replacement.isCompacted && !isSame;',
+    to: '&& false;',
+  },
+  {
+    name: 'a follower with a full disk stays in the ISR',
+    file: `${BROKER}/partitions/replication/replica-fetcher.ts`,
+    from: '      this.#options.onWriteError(error);\n',
+    to: '',
+  },
+  {
+    name: 'the first record at a reused offset counts as compacted',
+    file: `${LOG}/log-core.ts`,
+    from: 'this.cleanerCheckpoint = offset;',
+    to: 'this.cleanerCheckpoint = Math.max(1, offset);',
+  },
+  {
+    name: "the name of a log's directory never reaches the disk",
+    file: `${LOG}/log-flusher.ts`,
+    from: '      (next) => this.#environment.filePool.syncDirectoryInBackground(dirname(this.#segments.directory), next),\n',
+    to: '',
+  },
+  {
+    name: 'a search by time ends in a segment whose late records are gone',
+    file: `${LOG}/offset-lookup.ts`,
+    from: 'if (found) return found;',
+    to: 'if (found !== false) return found;',
+  },
+  {
+    name: 'a truncated segment in a refreshed backup replaces newer records',
+    file: `${LOG}/recovery/leftover-segments.ts`,
+    from: 'if (isOlder || (',
+    to: 'if ((',
+  },
+  {
+    name: 'an abort whose marker is gone hides the next transaction',
+    file: `${LOG}/recovery/index-check.ts`,
+    from: 'if (!isMarked && segment',
+    to: 'if (marker !== undefined && !isMarked && segment',
+  },
+  {
+    name: 'a pass of the cleaner without records ends the report of a loss',
+    file: `${LOG}/cleaning/compaction.ts`,
+    from: '    beginPass: () => {\n      core.markCompacted();\n',
+    to: '    beginPass: () => {\n',
   },
 ];

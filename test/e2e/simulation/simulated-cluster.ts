@@ -37,7 +37,7 @@ export interface SimulatedNode {
   readonly host: string;
   readonly isBroker: boolean;
   readonly isController: boolean;
-  readonly directoryId: Uuid;
+  directoryId: Uuid;
   readonly disk: SimulatedFileSystem;
   clock: ProcessClock;
   /** The number of starts. */
@@ -67,6 +67,10 @@ export interface ClusterOptions {
   /** The number of dedicated controllers. Without any, each broker is also a controller. */
   readonly controllerCount?: number;
   readonly diskLayout?: DiskLayout;
+  /** `dynamic`, the default, begins with all controllers as voters. `joining` begins with one, and the others add themselves. */
+  readonly quorum?: 'dynamic' | 'static' | 'joining';
+  /** True when each broker has its own rack, and consumers fetch from the one in theirs (KIP-392). */
+  readonly hasRacks?: boolean;
   readonly hasSmallDisks?: boolean;
   /** Further broker properties. */
   readonly properties?: Readonly<Record<string, string>>;
@@ -195,6 +199,7 @@ export class SimulatedCluster {
   #properties(node: SimulatedNode): Map<string, string> {
     const replicas = String(Math.min(3, this.brokers.length));
     const { host, isBroker, isController } = node;
+    const { quorum, hasRacks } = this.#options;
     const listeners = [
       isBroker && `PLAINTEXT://${host}:${BROKER_PORT}`,
       isController && `CONTROLLER://${host}:${CONTROLLER_PORT}`,
@@ -206,7 +211,22 @@ export class SimulatedCluster {
         ...Object.fromEntries(this.#directoryProperties(node).map(([name, paths]) => [name, paths.join()])),
         listeners: listeners.filter(Boolean).join(),
         'controller.listener.names': 'CONTROLLER',
-        'controller.quorum.bootstrap.servers': this.controllers.map((each) => `${each.host}:${CONTROLLER_PORT}`).join(),
+        ...(quorum === 'static'
+          ? {
+              'controller.quorum.voters': this.controllers
+                .map((each) => `${each.id}@${each.host}:${CONTROLLER_PORT}`)
+                .join(),
+            }
+          : {
+              'controller.quorum.bootstrap.servers': this.controllers
+                .map((each) => `${each.host}:${CONTROLLER_PORT}`)
+                .join(),
+            }),
+        ...(quorum === 'joining' && isController && { 'controller.quorum.auto.join.enable': 'true' }),
+        ...(hasRacks && {
+          'broker.rack': `rack-${node.id}`,
+          'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
+        }),
         'default.replication.factor': replicas,
         'offsets.topic.replication.factor': replicas,
         'offsets.topic.num.partitions': '1',
@@ -345,14 +365,16 @@ export class SimulatedCluster {
     this.trace(`${node.host} starts (life ${life})`);
     const process = { host: node.host, clock };
     const { directoryId } = node;
-    const initialControllers = this.controllers.map((each) => {
+    const { quorum } = this.#options;
+    const firstVoters = quorum === 'static' ? [] : this.controllers.slice(0, quorum === 'joining' ? 1 : undefined);
+    const initialControllers = firstVoters.map((each) => {
       return { id: each.id, host: each.host, port: CONTROLLER_PORT, directoryId: each.directoryId };
     });
     const totalBytes = this.#options.hasSmallDisks === true ? SMALL_DISK_BYTES : DISK_BYTES;
     const started = BrokerServer.start({
       properties: this.#properties(node),
       clusterId: this.clusterId,
-      ...(node.isController && this.nodes.length > 1 ? { initialControllers } : { directoryId }),
+      ...(firstVoters.includes(node) && this.nodes.length > 1 ? { initialControllers } : { directoryId }),
       environment: {
         clock,
         random: this.forkRandom(),

@@ -58,7 +58,7 @@ export class SimulatedDirectory {
       entries = new Map(this.durable);
       // Losing nothing or everything finds the most: one file then contradicts another.
       const { length } = this.#unsynced;
-      const keptCount = [0, length, powerFailure.int(length + 1)][powerFailure.int(3)];
+      const keptCount = [0, powerFailure.int(length + 1), length][powerFailure.int(3)];
       for (const change of this.#unsynced.slice(0, keptCount)) apply(entries, change);
     }
     const copy = new SimulatedDirectory();

@@ -93,6 +93,11 @@ export class SimulatedFileSystem implements FileSystem {
     this.#root = this.#root.copy(this.#random);
   }
 
+  /** Removes everything. */
+  wipe(): void {
+    this.#root = new SimulatedDirectory();
+  }
+
   /** Another disk with what a kill would leave of this one now, or a power failure. */
   copy(clock: Clock, random: Random, isPowerFailure: boolean): SimulatedFileSystem {
     const copy = new SimulatedFileSystem({ clock, random });

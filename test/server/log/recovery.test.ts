@@ -435,7 +435,8 @@ describe('a power failure after a truncation', () => {
   function onDisk(names: 'kept' | 'lost') {
     const random = { ...seededRandom(1), int: (bound: number) => (names === 'kept' ? bound - 1 : 0) };
     const fileSystem = new SimulatedFileSystem({ clock: new SimulatedClock(), random });
-    const { open } = setUp({ fileSystem, dataDir: '/data' });
+    const { open, directory } = setUp({ fileSystem, dataDir: '/data' });
+    fileSystem.makeDirectory(directory, true);
     return { fileSystem, open, log: open() };
   }
 

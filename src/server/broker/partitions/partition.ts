@@ -38,7 +38,7 @@ export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnv
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
   onPartitionChanged(partition: Partition): void;
-  /** True from a start that found the log shorter than it was, until it is in sync again. */
+  /** True from when a loss of committed records is found, until the replica is in sync again. */
   hasLostRecords(partition: Partition): boolean;
   /** Called when a leader with followers has appended records with acks=0 or acks=1. */
   onEarlyAck(partition: Partition): void;
@@ -167,6 +167,7 @@ export class Partition {
     const { isr, elr, lastKnownElr } = registration;
     if (![isr, elr, lastKnownElr].some((ids) => ids.includes(this.#environment.nodeId))) return;
     this.#isCopying = false;
+    if (!this.#environment.hasLostRecords(this)) this.#sourceId = undefined;
     // A mark that stays costs only another copy after a restart.
     attempt(() => (this.log.isIncomplete = false));
   }

@@ -1,6 +1,7 @@
 import type { Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { tunable } from '../../../common/base/simulation-hooks.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../../common/base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
@@ -27,7 +28,7 @@ import { TopicTraffic } from './topic-traffic.ts';
  * The number of logs to create per event loop iteration. Each one is a directory with two files and takes about a
  * millisecond.
  */
-const MAX_LOGS_PER_TICK = 16;
+const maxLogsPerTick = (): number => tunable('maxLogsPerTick', 16);
 /** When more logs than this are queued for creation, a smaller topic such as `__consumer_offsets` goes to the front. */
 const LARGE_BACKLOG = 256;
 /** The delay before a failed log creation is tried again. */
@@ -96,7 +97,7 @@ export class ReplicaManager {
     this.expectedFollowers = new ExpectedFollowers(clock, this.purgatory);
     this.replication = options.replication;
     this.replication.onWriteError = (error) => this.#fullDisk.onWriteError(error);
-    this.replication.lostReplicas.onLeadershipUnblocked = ({ topicId, partition }) =>
+    this.replication.lostReplicas.onMayLeadChanged = ({ topicId, partition }) =>
       this.#applyCurrentMetadata(topicId, partition);
     this.#environment = {
       nodeId,
@@ -210,7 +211,7 @@ export class ReplicaManager {
     let createdCount = 0;
     for (const [topicId, partitions] of changes.partitions) {
       for (const index of partitions.keys()) {
-        if (createdCount >= MAX_LOGS_PER_TICK && this.#isLogMissing(topicId, index))
+        if (createdCount >= maxLogsPerTick() && this.#isLogMissing(topicId, index))
           this.#missingLogs.push({ topicId, index });
         else if (this.#applyCurrentMetadata(topicId, index)) createdCount++;
       }
@@ -285,7 +286,7 @@ export class ReplicaManager {
   #scheduleLogCreation(): void {
     this.#creationTimer ??= this.#options.clock.schedule(0, () => {
       this.#creationTimer = undefined;
-      for (const { topicId, index } of this.#missingLogs.splice(0, MAX_LOGS_PER_TICK)) {
+      for (const { topicId, index } of this.#missingLogs.splice(0, maxLogsPerTick())) {
         if (this.#isLogMissing(topicId, index)) this.#applyCurrentMetadata(topicId, index);
       }
       if (this.#missingLogs.length > 0) this.#scheduleLogCreation();

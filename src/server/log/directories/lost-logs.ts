@@ -1,3 +1,4 @@
+import { attempt } from '../../../common/base/errors.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import { readOffsetCheckpoint } from './checkpoint-files.ts';
@@ -43,6 +44,15 @@ export class LostLogs {
         this.#isDirty = true;
       }
     }
+  }
+
+  /** Records a loss that a running broker has found. Returns false when the file cannot be written. */
+  add({ topicPartition, highWatermark }: PartitionLog): boolean {
+    this.#endOffsets.set(topicPartition, highWatermark);
+    this.#isDirty = true;
+    attempt(() => this.write());
+    if (this.#isDirty) this.#endOffsets.delete(topicPartition);
+    return !this.#isDirty;
   }
 
   #recordLoss(name: string, endOffset: number, subject: string): void {

@@ -18,8 +18,7 @@ import { TransactionOutcomeChecker } from './transaction-outcome-checker.ts';
  *
  * A follower outside the ISR truncates at the corruption; other replicas are repaired in place. A repair stops a
  * running compaction, which may have copied the corrupt bytes. The other replica may be less compacted, so later
- * tombstones are kept and the cleaner's checkpoint moves back. A deleted key can still reappear if its tombstone had
- * expired before. If a repair restores transactional batches, the log is replayed from there.
+ * tombstones are kept and the cleaner's checkpoint moves back. If a repair restores transactional batches, the log is replayed from there.
  */
 export class LogRepairer {
   readonly outcomeChecker: TransactionOutcomeChecker;

@@ -255,20 +255,21 @@ export class CommittedPartition {
    */
   isRepaired(log: PartitionLog, held: HeldRecords): boolean {
     const damage = this.#damageOf(log);
-    if (damage === undefined) return false;
+    if (damage === undefined || log.corruptions.some(({ nextOffset }) => nextOffset > log.logStartOffset)) return false;
     const from = Math.max(damage.firstOffset, log.logStartOffset);
+    const to = Math.min(damage.nextOffset, this.endOffset);
     try {
-      if (from < damage.nextOffset) {
-        if (log.logEndOffset < damage.nextOffset) return false;
-        for (const _ of batchesOf(log, from, damage.nextOffset));
+      if (from < to) {
+        if (log.logEndOffset < to) return false;
+        for (const _ of batchesOf(log, from, to));
       }
     } catch (error) {
       if (error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE') return false;
       throw error;
     }
     this.damage = undefined;
-    if (from >= damage.nextOffset) this.#deletedDamage = { ...damage, secretUntilMs: 0 };
-    const problem = from < damage.nextOffset ? this.difference(log, from, damage.nextOffset, held) : undefined;
+    if (from >= to) this.#deletedDamage = { ...damage, secretUntilMs: 0 };
+    const problem = from < to ? this.difference(log, from, to, held) : undefined;
     if (problem !== undefined) throw new Error(`${log.topicPartition} in ${log.directory} was repaired and ${problem}`);
     return true;
   }

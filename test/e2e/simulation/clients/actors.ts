@@ -10,6 +10,7 @@ import { BatchBuilder } from '../../../../src/common/records/batch-builder.ts';
 import * as batch from '../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../src/common/records/record-cursor.ts';
 import type { PartitionOracle } from '../checks/oracle.ts';
+import { pick } from '../plan.ts';
 import type { SimulatedCluster } from '../simulated-cluster.ts';
 import { type AbortedTransaction, readCommitted } from '../transactions/read-committed.ts';
 import { RETRY_MS, SimulatedClient } from './simulated-client.ts';
@@ -17,6 +18,7 @@ import { appendRecord, newRecord, type SimulatedRecord, textAt, textOf, wholeBat
 
 const REQUEST_TIMEOUT_MS = 2000;
 const MAX_IN_FLIGHT = 3;
+const RESTART_EACH = 12;
 const FETCH_MAX_WAIT_MS = 500;
 /** The pause between two fetches, so that a consumer reads several batches at once. */
 const FETCH_PAUSE_MS = 100;
@@ -53,9 +55,12 @@ export class Producer {
   readonly #client: SimulatedClient;
   readonly topic: string;
   readonly partition: number;
+  readonly #maxPauseMs: number;
   #producerId = -1;
   #producerEpoch = -1;
   #nextSequence = 0;
+  /** The number of records from before the current producer id. */
+  #firstSequence = 0;
   #queue: QueuedBatch[] = [];
   #isWaiting = false;
   #isStopped = false;
@@ -66,6 +71,7 @@ export class Producer {
     this.#client = new SimulatedClient(context.cluster, name);
     this.topic = topic;
     this.partition = partition;
+    this.#maxPauseMs = pick(context.cluster.random, [300, 300, 1000]);
   }
 
   start(): void {
@@ -103,6 +109,8 @@ export class Producer {
         }
         this.#producerId = Number(response.producerId);
         this.#producerEpoch = response.producerEpoch;
+        this.#firstSequence = this.#nextSequence;
+        for (let i = 1; i < MAX_IN_FLIGHT && !this.#isStopped; i++) this.#enqueue();
         this.#produce();
       },
     );
@@ -111,17 +119,25 @@ export class Producer {
   #produce(): void {
     if (this.#isStopped) return;
     const { random } = this.#context.cluster;
-    if (this.#queue.length < 2 * MAX_IN_FLIGHT) {
-      const count = 1 + random.int(3);
-      const baseSequence = this.#nextSequence;
-      const records = Array.from({ length: count }, (_, i) =>
-        newRecord(this.name, this.partition, baseSequence + i, random),
-      );
-      this.#nextSequence += count;
-      this.#queue.push({ baseSequence, records, isInFlight: false, isDone: false });
-      this.#send();
+    // The application restarts. Its first batches are in flight together, while no broker knows the new producer.
+    if (this.isDrained && random.int(RESTART_EACH) === 0) {
+      this.#client.clock.schedule(random.int(1000), () => this.#initProducerId());
+      return;
     }
-    this.#client.clock.schedule(20 + random.int(300), () => this.#produce());
+    if (this.#queue.length < 2 * MAX_IN_FLIGHT) this.#enqueue();
+    this.#client.clock.schedule(20 + random.int(this.#maxPauseMs), () => this.#produce());
+  }
+
+  #enqueue(): void {
+    const { random } = this.#context.cluster;
+    const count = 1 + random.int(3);
+    const baseSequence = this.#nextSequence;
+    const records = Array.from({ length: count }, (_, i) =>
+      newRecord(this.name, this.partition, baseSequence + i, random),
+    );
+    this.#nextSequence += count;
+    this.#queue.push({ baseSequence, records, isInFlight: false, isDone: false });
+    this.#send();
   }
 
   // Batches are sent in the order of their sequence numbers.
@@ -148,7 +164,7 @@ export class Producer {
     const records = builder.finish({
       producerId: this.#producerId,
       producerEpoch: this.#producerEpoch,
-      baseSequence: sent.baseSequence,
+      baseSequence: sent.baseSequence - this.#firstSequence,
     });
     const partitionData = [{ index: this.partition, records }];
     client.send(
@@ -294,7 +310,8 @@ export class Consumer {
     return (this.#positions.get(topicId) ?? 0) === this.#context.oracle.endOffset(topicId, this.#partition);
   }
 
-  #fetch(): void {
+  /** @param replicaId the follower that the leader has named */
+  #fetch(replicaId?: number): void {
     const client = this.#client;
     const leader = client.partition(this.topic, this.#partition);
     const topicId = client.topicId(this.topic);
@@ -312,7 +329,7 @@ export class Consumer {
       partitionMaxBytes: 1000,
     };
     client.send(
-      leader.leaderId,
+      replicaId ?? leader.leaderId,
       fetchRequest,
       fetchResponse,
       {
@@ -320,6 +337,7 @@ export class Consumer {
         minBytes: 1,
         isolationLevel: this.#isReadCommitted ? 1 : 0,
         sessionEpoch: -1,
+        rackId: `rack-${client.anyNode()}`,
         topics: [{ topicId, topic: this.topic, partitions: [partition] }],
       },
       REQUEST_TIMEOUT_MS,
@@ -333,7 +351,14 @@ export class Consumer {
           if (this.#isReadCommitted && answer.records !== null)
             this.#noteOutcomes(answer.records, answer.abortedTransactions ?? []);
           if (answer.records !== null && answer.records.length > 0) this.#readRecords(topicId, answer.records);
-          client.clock.schedule(FETCH_PAUSE_MS, () => this.#fetch());
+          // A follower that has no news may have been removed or cut off, so the consumer asks the leader again.
+          const nextId =
+            answer.preferredReadReplica >= 0
+              ? answer.preferredReadReplica
+              : answer.records?.length
+                ? replicaId
+                : undefined;
+          client.clock.schedule(FETCH_PAUSE_MS, () => this.#fetch(nextId));
         }
       },
     );

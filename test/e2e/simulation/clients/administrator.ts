@@ -29,6 +29,10 @@ import {
   alterPartitionReassignmentsResponse,
 } from '../../../../src/common/protocol/messages/45-alter-partition-reassignments.ts';
 import {
+  updateFeaturesRequest,
+  updateFeaturesResponse,
+} from '../../../../src/common/protocol/messages/57-update-features.ts';
+import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
 } from '../../../../src/common/protocol/messages/64-unregister-broker.ts';
@@ -40,7 +44,7 @@ import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
 } from '../../../../src/common/protocol/messages/81-remove-raft-voter.ts';
-import { RESOURCE_TOPIC } from '../../../../src/server/metadata/metadata-image.ts';
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../../src/server/metadata/metadata-image.ts';
 import { newestPartitions } from '../faults.ts';
 import { someOf } from '../plan.ts';
 import { CONTROLLER_PORT, type SimulatedCluster, type SimulatedNode } from '../simulated-cluster.ts';
@@ -67,6 +71,8 @@ const SHORT_LIVED_CONFIGS: readonly (readonly Config[])[] = [
   ],
 ];
 const MIN_VOTERS = 2;
+/** A few times the rate of the producers, so that a throttled replica catches up. */
+const THROTTLE_BYTES_PER_SECOND = '10000';
 /** The errors for a request to delete records that are not committed, or that are in a topic that is only compacted. */
 const REJECTIONS: ReadonlySet<string> = new Set(['OFFSET_OUT_OF_RANGE', 'POLICY_VIOLATION']);
 
@@ -132,6 +138,8 @@ export class Administrator {
       () => this.#changePolicy() || this.#deleteRecords(),
       () => this.#addVoter() || this.#removeVoter(),
       () => this.#electLeader(),
+      () => this.#throttle(),
+      () => this.#upgradeQuorum() || this.#addVoter() || this.#removeVoter(),
       () => this.#moveLog() || this.#reassign(),
       () => this.#moveLog() || this.#addVoter() || this.#removeVoter(),
     ]);
@@ -345,6 +353,21 @@ export class Administrator {
     this.#alterConfig(change, () => this.changedConfigCount++);
   }
 
+  #throttle(): void {
+    const side = this.#cluster.random.int(2) === 0 ? 'leader' : 'follower';
+    const replicas = this.#pick(['*', '0:1,0:2,1:3']) ?? '*';
+    this.#cluster.trace(`the ${side}s ${replicas} are to be throttled`);
+    this.#alterConfig(
+      { name: `${side}.replication.throttled.replicas`, configOperation: 0, value: replicas },
+      () => {},
+    );
+    this.#alterConfig(
+      { name: `${side}.replication.throttled.rate`, configOperation: 0, value: THROTTLE_BYTES_PER_SECOND },
+      () => {},
+      { resourceType: RESOURCE_BROKER, resourceName: '' },
+    );
+  }
+
   #changePolicy(): boolean {
     const { policies, topic, oracle } = this.#options;
     const value = this.#pick(policies) ?? 'delete';
@@ -358,9 +381,12 @@ export class Administrator {
   #alterConfig(
     change: { readonly name: string; readonly configOperation: number; readonly value: string | null },
     done: () => void,
+    resource: { resourceType: number; resourceName: string } = {
+      resourceType: RESOURCE_TOPIC,
+      resourceName: this.#options.topic,
+    },
   ): void {
-    const { topic } = this.#options;
-    const resources = [{ resourceType: RESOURCE_TOPIC, resourceName: topic, configs: [change] }];
+    const resources = [{ ...resource, configs: [change] }];
     const body = { resources, validateOnly: false };
     const client = this.#client;
     client.send(
@@ -380,6 +406,17 @@ export class Administrator {
   get #voterIds(): number[] {
     const leader = this.#cluster.nodes.find(({ server }) => server?.internals.raft.isLeader);
     return leader?.server?.internals.raft.status.voters.map(({ id }) => id) ?? [];
+  }
+
+  /** Turns a static quorum into a dynamic one (KIP-853). */
+  #upgradeQuorum(): boolean {
+    if (!this.#cluster.nodes.some(({ server }) => server?.internals.raft.status.kraftVersion === 0)) return false;
+    const body = { timeoutMs: TIMEOUT_MS, featureUpdates: [{ feature: 'kraft.version', maxVersionLevel: 1 }] };
+    const client = this.#client;
+    client.send(client.anyNode(), updateFeaturesRequest, updateFeaturesResponse, body, ANSWER_TIMEOUT_MS, (response) =>
+      this.#voterChanged('kraft.version raised', response?.errorCode),
+    );
+    return true;
   }
 
   #addVoter(): boolean {
@@ -458,6 +495,12 @@ export class Administrator {
         if (!isDoomed && !isKnown) throw new Error(`the topic ${name} was created, but ${host} does not know it`);
         if (isGone && isKnown) throw new Error(`the topic ${name} was deleted, but ${host} still knows it`);
       }
+      // `ottla doctor` must not report a problem in a cluster that has recovered.
+      const reported =
+        server.view.storageCorruption().find(({ failsFetches }) => failsFetches) ??
+        server.view.lostReplicas().find(({ state }) => state === 'gone');
+      if (reported !== undefined)
+        throw new Error(`${host} still reports ${JSON.stringify({ ...reported, log: undefined })}`);
       for (const partition of replicaManager.partitions()) {
         const registration = loader.image.topicById(partition.topicId)?.partitions[partition.partition];
         if (registration?.replicas.includes(id) !== true)

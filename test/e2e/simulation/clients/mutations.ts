@@ -51,7 +51,6 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     file: `${GROUPS}/offsets/commit.ts`,
     from: "return isTransactional && generationIdOrMemberEpoch < 0 && memberId === '' && groupInstanceId === null;",
     to: 'return isTransactional;',
-    load: 'transactions',
   },
   {
     name: 'a write with acks=1 is acknowledged at its last offset',

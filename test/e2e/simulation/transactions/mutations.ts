@@ -71,8 +71,8 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'compaction lets aborted records replace committed ones',
     file: 'src/server/log/cleaning/compaction.ts',
-    from: 'transactions.isCommittedData(buffer, at)',
-    to: '!batch.isControl(buffer, at)',
+    from: 'transactions.isCommittedData(scanner.buffer, scanner.at)',
+    to: '!batch.isControl(scanner.buffer, scanner.at)',
   },
   {
     name: 'compaction removes markers before their records',

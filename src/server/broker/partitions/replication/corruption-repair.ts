@@ -11,6 +11,8 @@ import type { Partition } from '../partition.ts';
 
 export interface CorruptionRepairOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
+  /** Makes a replica copy its whole log again. Returns false when that is not possible. */
+  rebuild(partition: Partition): boolean;
   openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'close'>;
 }
 
@@ -31,18 +33,26 @@ class ReplacementBatches {
   readonly #firstOffset: number;
   readonly #endOffset: number;
   sizeBytes = 0;
+  #recordCount = 0;
+  readonly #startOffset: number;
   /** All batches of the other replica below this offset are in `batches`. */
   nextOffset: number;
 
   /** @param logStartOffset no replica needs records below this offset; it may lie inside a batch */
   constructor(corruption: LogCorruption, logStartOffset: number) {
     this.#firstOffset = corruption.firstOffset;
-    this.nextOffset = Math.max(corruption.firstOffset, logStartOffset);
+    this.#startOffset = Math.max(corruption.firstOffset, logStartOffset);
+    this.nextOffset = this.#startOffset;
     this.#endOffset = corruption.nextOffset;
   }
 
   get isComplete(): boolean {
     return this.nextOffset >= this.#endOffset;
+  }
+
+  /** True when the other replica has removed records from the range. */
+  get isCompacted(): boolean {
+    return this.#recordCount < this.nextOffset - this.#startOffset;
   }
 
   add(records: Buffer): void {
@@ -55,11 +65,18 @@ class ReplacementBatches {
       if (baseOffset >= this.#firstOffset && endOffset <= this.#endOffset) {
         this.batches.push(records.subarray(at, at + sizeBytes));
         this.sizeBytes += sizeBytes;
+        this.#recordCount += recordBatch.recordCount(records, at);
       }
       this.nextOffset = Math.min(this.#endOffset, Math.max(this.nextOffset, endOffset));
       at += sizeBytes;
     }
   }
+}
+
+/** True when the lost batches may have had a tombstone or marker that the other replica has removed, while its records are still here. */
+function mayLackTombstones({ log }: Partition, corruption: LogCorruption, replacement: ReplacementBatches): boolean {
+  const isSame = corruption.kind === 'damaged' && replacement.sizeBytes === corruption.sizeBytes;
+  return log.config.cleanupPolicy.includes('compact') && replacement.isCompacted && !isSame;
 }
 
 /**
@@ -160,6 +177,9 @@ export class CorruptionRepair {
       if (this.#isClosed) return;
       if (failure !== undefined) {
         logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
+      } else if (mayLackTombstones(partition, corruption, replacement) && this.#options.rebuild(partition)) {
+        done(false);
+        return;
       } else if (this.#replaceCorruptRange(partition, corruption, replacement, source)) {
         done(true);
         return;

@@ -72,8 +72,8 @@ const MAX_PER_REQUEST = 10_000;
  * without serving, adds the best of them to the ISR, and resigns again. If its own log is the best, it leads.
  */
 export class LostReplicas {
-  /** Called when a blocked replica may lead again. */
-  onLeadershipUnblocked: (partition: Partition) => void = () => {};
+  /** Called when {@link blocksLeadership} has a new result. */
+  onMayLeadChanged: (partition: Partition) => void = () => {};
   readonly #options: LostReplicasOptions;
   readonly #recoveries = new Map<Partition, Recovery>();
   /** Completed recoveries, which `ottla doctor` reports. */
@@ -108,6 +108,17 @@ export class LostReplicas {
       // The checkpoints are some seconds behind, so they may not know the first records.
       this.#startRecovery(partition, 'suspect', true);
     }
+  }
+
+  /** Treats a replica with damage as one that has lost its records. Returns false when it could not leave the ISR. */
+  rebuild(partition: Partition): boolean {
+    if (!supportsDirectoryAssignment(this.#options.image.metadataVersion)) return false;
+    if (this.blocksLeadership(partition)) return true;
+    if (!this.#options.logManager.lostLogs.add(partition.log)) return false;
+    rareBranch('a compacted replica is rebuilt instead of repaired');
+    this.#startRecovery(partition, 'lost', true);
+    this.onMayLeadChanged(partition);
+    return true;
   }
 
   #startRecovery(partition: Partition, phase: Recovery['phase'], isReported: boolean): Recovery {
@@ -208,7 +219,7 @@ export class LostReplicas {
         message,
       });
     }
-    this.onLeadershipUnblocked(partition);
+    this.onMayLeadChanged(partition);
   }
 
   #scheduleQuery(delayMs: number): void {
@@ -290,7 +301,7 @@ export class LostReplicas {
         this.advanceRecovery(partition);
       } else if (awaited.length === 0 || clock.monotonicMs() >= recovery.verifyDeadlineMs) {
         this.#recoveries.delete(partition);
-        this.onLeadershipUnblocked(partition);
+        this.onMayLeadChanged(partition);
       }
       return;
     }

@@ -90,6 +90,7 @@ export class Replication {
       isLost: (partition) => this.lostReplicas.ownsDirectoryAssignment(partition),
     });
     this.repair = new CorruptionRepair({
+      rebuild: (partition) => this.lostReplicas.rebuild(partition),
       nodeId,
       clock,
       logger,

@@ -2,9 +2,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
+import { MAGIC_AT } from '../../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
 import { operationBit } from '../../../../../src/common/security/acls/authorizer.ts';
 import { logOperations } from '../../../../../src/server/broker/force/log-operations.ts';
+import { offsetFileName } from '../../../../../src/server/log/segments/log-files.ts';
 import { compact } from '../../../../../src/services/test-api/force/cleanup.ts';
 import { batchesOf } from '../../../../e2e/simulation/checks/committed-partition.ts';
 import { keyAt } from '../../../../e2e/simulation/clients/simulated-record.ts';
@@ -226,6 +228,19 @@ test.each(['a kill', 'a stop'])('a replica that has lost its tombstones after %s
   for (const name of disk.list(log.directory))
     if (Number.parseInt(name, 10) >= 3) disk.remove(`${log.directory}/${name}`);
   cluster.start(3);
+  await cluster.expectCleanOn(1, 2, 3);
+});
+
+test.each([1, 3])('broker %i, which is in the ISR, starts over when its tombstones are damaged', async (id) => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  const { log } = cluster.get(id).partition();
+  const { position } = log.positionOf(log.logEndOffset);
+  await cluster.deleteAndCompactOn(...[1, 2, 3].filter((other) => other !== id));
+  const file = cluster.disk(id).open(`${log.directory}/${offsetFileName(0, '.log')}`, 'write');
+  file.write([Buffer.alloc(MAGIC_AT + 1)], position);
+  log.cleanable().segments[0]?.findBatch(log.logEndOffset);
+  expect(log.corruptions).toMatchObject([{ kind: 'damaged', firstOffset: 3 }]);
+  await cluster.until('the damage is gone', () => log.corruptions.length === 0);
   await cluster.expectCleanOn(1, 2, 3);
 });
 
