@@ -44,6 +44,8 @@ export class Faults {
   readonly #network: NetworkFaults;
   /** The faults of this seed, and what ends them. Each returns false when it is not possible now. */
   readonly #kinds: readonly (() => boolean)[];
+  /** Those of them that other faults would hardly ever leave room for. */
+  readonly #kindsNeedingHealth: readonly (() => boolean)[];
   /** A node whose disk lost data. Until it has all records again, no other node may fail. */
   #forgetful: { readonly node: SimulatedNode; readonly life: number } | undefined;
   /** Happens when the process of the forgetful node has ended. */
@@ -79,18 +81,22 @@ export class Faults {
     ]);
     const victim = (): SimulatedNode | undefined => pick(random, victims)?.();
     const ending = (run: (node: SimulatedNode) => boolean) => (): boolean => this.#end(victim(), run);
-    const all = [
+    const needingHealth = [
       ending((node) => this.#losePower(node)),
+      ending((node) => this.#flipBit(node)),
+      ending((node) => this.#flipBit(node)),
+      ending((node) => this.#loseDirectory(node)),
+      ending((node) => this.#loseDirectory(node)),
+      ending((node) => this.#damageMetadata(node)),
+      ending((node) => this.#replaceDisk(node)),
+    ];
+    const others = [
       ending((node) => this.#kill(node)),
       ending((node) => this.#restart(node)),
       ending((node) => this.#close(node)),
       ending((node) => this.#dieWithin(node, 1 + random.int(30))),
       ending((node) => this.#fillDisk(node)),
       ending((node) => this.#breakDisk(node)),
-      ending((node) => this.#flipBit(node)),
-      ending((node) => this.#loseDirectory(node)),
-      ending((node) => this.#damageMetadata(node)),
-      ending((node) => this.#replaceDisk(node)),
       () => this.#end(this.#quorumLeader(), (node) => this.#disruptElection(node)),
       () => this.#pause(victim()),
       () => this.#jumpClock(),
@@ -100,7 +106,11 @@ export class Faults {
       () => network.slowDownApis(),
       () => network.breakConnections(),
     ];
-    const chosen = someOf(random, all, 2).slice(0, pick(random, [3, 6, all.length]));
+    this.#kindsNeedingHealth = someOf(random, needingHealth, 0).slice(0, 3);
+    const chosen = [
+      ...someOf(random, others, 2).slice(0, pick(random, [3, 5, others.length])),
+      ...this.#kindsNeedingHealth,
+    ];
     const repairs = chosen.slice(random.int(chosen.length)).map(() => () => this.#start() || network.heal());
     this.#kinds = [...chosen, ...repairs];
   }
@@ -149,7 +159,8 @@ export class Faults {
   /** Causes a fault; returns false when none is possible. */
   happen(): boolean {
     for (let i = 0; i < MAX_TRIES; i++) {
-      if (pick(this.#cluster.random, this.#kinds)?.() !== true) continue;
+      const kinds = i === 0 && this.#cluster.random.int(2) === 0 ? this.#kindsNeedingHealth : this.#kinds;
+      if (pick(this.#cluster.random, kinds)?.() !== true) continue;
       this.count++;
       return true;
     }

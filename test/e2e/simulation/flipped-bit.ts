@@ -8,16 +8,21 @@ import type { SimulatedFileSystem } from './simulated-file-system.ts';
 const isCovered = (byte: number): boolean =>
   (byte >= batch.BATCH_LENGTH_AT && byte < batch.PARTITION_LEADER_EPOCH_AT) || byte >= batch.MAGIC_AT;
 
+export interface FlippedBatch extends Omit<DamagedRecords, 'secretUntilMs'> {
+  /** The batch as it was before. */
+  readonly bytes: Buffer;
+}
+
 /**
  * Flips a bit in a committed batch of a log that is not open. Sealed segments come first: a starting broker does not read
  * them, so that it must find the damage later. Returns the records that this destroys, or undefined when there is no
  * committed batch.
  */
 export function flipBitOf(
-  log: PartitionLog,
+  log: Pick<PartitionLog, 'directory' | 'highWatermark' | 'logStartOffset' | 'logEndOffset'>,
   disk: SimulatedFileSystem,
   random: Random,
-): Omit<DamagedRecords, 'secretUntilMs'> | undefined {
+): FlippedBatch | undefined {
   const { directory, highWatermark, logStartOffset } = log;
   // An empty log may have no directory yet.
   if (log.logEndOffset === 0) return undefined;
@@ -48,5 +53,10 @@ export function flipBitOf(
   // ended.
   const next = found[index + 1];
   const nextOffset = next === undefined ? batch.lastOffset(bytes, at) + 1 : batch.baseOffset(next.bytes, next.at);
-  return { directory, firstOffset: batch.baseOffset(bytes, at), nextOffset };
+  return {
+    directory,
+    firstOffset: batch.baseOffset(bytes, at),
+    nextOffset,
+    bytes: bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)),
+  };
 }

@@ -323,8 +323,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a repair takes a compacted range without its tombstones',
     file: `${BROKER}/partitions/replication/corruption-repair.ts`,
-    from: '&& replacement.isCompacted && !isSame;',
-    to: '&& false;',
+    from: '&& this.#options.rebuild(partition)',
+    to: '&& false',
   },
   {
     name: 'a follower with a full disk stays in the ISR',

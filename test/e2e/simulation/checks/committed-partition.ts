@@ -1,3 +1,4 @@
+import { attempt } from '../../../../src/common/base/errors.ts';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import * as batch from '../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../src/common/records/record-cursor.ts';
@@ -157,11 +158,14 @@ export class CommittedPartition {
   }
 
   /** Describes a batch that a read_committed consumer of this replica would get wrong; undefined when there is none. */
-  wrongOutcome(log: PartitionLog): string | undefined {
+  wrongOutcome(log: PartitionLog, isDamaged = false): string | undefined {
     if (this.#marked.size === 0) return undefined;
     const { logStartOffset } = log;
-    const lastStableOffset = Math.min(log.readCommittedEndOffset(logStartOffset), this.endOffset);
-    const records = Buffer.concat([...batchesOf(log, logStartOffset, lastStableOffset)].map(([, bytes]) => bytes));
+    // A damaged log may refuse the read, and the consumer stops at the damage.
+    const readableEnd = (): number => log.readCommittedEndOffset(logStartOffset);
+    const lastStableOffset = Math.min(isDamaged ? (attempt(readableEnd) ?? 0) : readableEnd(), this.endOffset);
+    const batches = batchesOf(log, logStartOffset, lastStableOffset, isDamaged ? lastStableOffset : logStartOffset);
+    const records = Buffer.concat([...batches].map(([, bytes]) => bytes));
     for (const [bytes, outcome] of readCommitted(records, log.abortedTransactions(logStartOffset, lastStableOffset))) {
       const kind = this.kindAt(batch.baseOffset(bytes, 0));
       if (kind !== outcome && kind !== 'open' && batch.recordCount(bytes, 0) > 0)

@@ -33,26 +33,18 @@ class ReplacementBatches {
   readonly #firstOffset: number;
   readonly #endOffset: number;
   sizeBytes = 0;
-  #recordCount = 0;
-  readonly #startOffset: number;
   /** All batches of the other replica below this offset are in `batches`. */
   nextOffset: number;
 
   /** @param logStartOffset no replica needs records below this offset; it may lie inside a batch */
   constructor(corruption: LogCorruption, logStartOffset: number) {
     this.#firstOffset = corruption.firstOffset;
-    this.#startOffset = Math.max(corruption.firstOffset, logStartOffset);
-    this.nextOffset = this.#startOffset;
+    this.nextOffset = Math.max(corruption.firstOffset, logStartOffset);
     this.#endOffset = corruption.nextOffset;
   }
 
   get isComplete(): boolean {
     return this.nextOffset >= this.#endOffset;
-  }
-
-  /** True when the other replica has removed records from the range. */
-  get isCompacted(): boolean {
-    return this.#recordCount < this.nextOffset - this.#startOffset;
   }
 
   add(records: Buffer): void {
@@ -65,7 +57,6 @@ class ReplacementBatches {
       if (baseOffset >= this.#firstOffset && endOffset <= this.#endOffset) {
         this.batches.push(records.subarray(at, at + sizeBytes));
         this.sizeBytes += sizeBytes;
-        this.#recordCount += recordBatch.recordCount(records, at);
       }
       this.nextOffset = Math.min(this.#endOffset, Math.max(this.nextOffset, endOffset));
       at += sizeBytes;
@@ -73,10 +64,12 @@ class ReplacementBatches {
   }
 }
 
-/** True when the lost batches may have had a tombstone or marker that the other replica has removed, while its records are still here. */
-function mayLackTombstones({ log }: Partition, corruption: LogCorruption, replacement: ReplacementBatches): boolean {
-  const isSame = corruption.kind === 'damaged' && replacement.sizeBytes === corruption.sizeBytes;
-  return log.config.cleanupPolicy.includes('compact') && replacement.isCompacted && !isSame;
+/** True when one replica may have compacted the range further than the other. A record of one could then miss its tombstone or marker. */
+function mayMixCompactions({ log }: Partition, corruption: LogCorruption, { sizeBytes }: ReplacementBatches): boolean {
+  return (
+    log.config.cleanupPolicy.includes('compact') &&
+    (corruption.kind === 'missing' || sizeBytes !== corruption.sizeBytes)
+  );
 }
 
 /**
@@ -177,7 +170,7 @@ export class CorruptionRepair {
       if (this.#isClosed) return;
       if (failure !== undefined) {
         logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
-      } else if (mayLackTombstones(partition, corruption, replacement) && this.#options.rebuild(partition)) {
+      } else if (mayMixCompactions(partition, corruption, replacement) && this.#options.rebuild(partition)) {
         done(false);
         return;
       } else if (this.#replaceCorruptRange(partition, corruption, replacement, source)) {
