@@ -147,19 +147,13 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'committed records before a compacted gap are moved to a stray directory',
     file: LOG_LOADER,
-    from: `    this.#findDeletedGap(validatedStart);
-    const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
-    const producers = this.#newProducers(snapshots);
-    const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
-    const hadEpochs = this.#epochs.earliest !== undefined;`,
+    from: '    this.#findDeletedGap(validatedStart);\n',
     to: `    const options = this.#options;
     this.#options = { ...options, cleanedOffset: 0 };
     this.#findDeletedGap(validatedStart);
     this.#options = options;
-    const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
-    const producers = this.#newProducers(snapshots);
-    const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
-    const hadEpochs = true;`,
+    Object.defineProperty(this.#epochs, 'earliest', { configurable: true, get() { delete this.earliest; return {}; } });
+`,
   },
   // 794e07ae7
   {
@@ -367,5 +361,23 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${LOG}/cleaning/compaction.ts`,
     from: '    beginPass: () => {\n      core.markCompacted();\n',
     to: '    beginPass: () => {\n',
+  },
+  {
+    name: 'a damaged last batch makes the later segments look like leftovers',
+    file: `${LOG}/recovery/leftover-segments.ts`,
+    from: ' || !hasValidCrc(segment, last.position, last)',
+    to: '',
+  },
+  {
+    name: 'a log that is emptied loses its oldest segments first',
+    file: `${LOG}/segments/segment-list.ts`,
+    from: 'removed.toReversed()',
+    to: 'removed',
+  },
+  {
+    name: 'a producer snapshot from before a compaction keeps a transaction open',
+    file: LOG_LOADER,
+    from: '    producers.removeSnapshotsBefore(',
+    to: '    void (',
   },
 ];

@@ -14,6 +14,7 @@ import { contentsOf, setUp } from './harness.ts';
 
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
 const CLEAN_SHUTDOWN = '/data/.kafka_cleanshutdown';
+const LAST_OFFSET_DELTA_AT = 23;
 const COMPACT = { cleanupPolicy: ['compact'], deleteRetentionMs: 1000 } as const;
 const pathOf = (offset: number, suffix = '.log'): string => `/data/t-0/${offsetFileName(offset, suffix)}`;
 
@@ -24,8 +25,8 @@ class Broker {
   manager!: LogManager;
   log!: PartitionLog;
 
-  constructor(config: Partial<LogConfig> = {}, seed = 1) {
-    this.disk = new SimulatedFileSystem({ clock: this.clock, random: seededRandom(seed) });
+  constructor(config: Partial<LogConfig> = {}) {
+    this.disk = new SimulatedFileSystem({ clock: this.clock, random: seededRandom(1) });
     this.#config = { ...DEFAULT_LOG_CONFIG, ...config };
     this.disk.makeDirectory('/data');
     this.disk.writeFileAtomically('/data/meta.properties', `directory.id=${TOPIC_ID}\n`);
@@ -184,6 +185,26 @@ describe('a refreshed backup', () => {
     expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3', '3:4']);
   });
 
+  test('does not keep a transaction open whose marker is compacted away', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    broker.log.roll();
+    const refresh = broker.backUp();
+    const marker = { producerId: 1, producerEpoch: 1, isCommit: false, coordinatorEpoch: 0 };
+    broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+    for (let pass = 0; pass < 3; pass++) {
+      broker.add('other=x');
+      broker.compact();
+    }
+    broker.manager.close(1);
+    // The start then falls back on the older snapshot.
+    broker.disk.writeFileAtomically(pathOf(broker.log.logEndOffset, '.snapshot'), 'torn');
+    broker.disk.remove(pathOf(0, '.index'));
+    refresh();
+    broker.start();
+    expect(broker.log.ongoingTransactions()).toEqual([]);
+  });
+
   test('does not bring back the abort of a transaction whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     const transact = (records: string, producerEpoch: number, isCommit: boolean): void => {
@@ -207,13 +228,36 @@ describe('a refreshed backup', () => {
   });
 });
 
-test.each([1, 2, 3, 4, 5, 6])('a flushed log keeps its directory in a power failure (seed %i)', (seed) => {
-  const broker = new Broker({}, seed);
+test.each(['flush', 'flushInBackground'] as const)('after %s, a power failure keeps the directory of a log', (method) => {
+  const broker = new Broker();
   broker.add('a=1');
-  if (seed % 2 === 0) broker.log.flush();
-  else broker.log.flushInBackground();
+  broker.log[method]();
   broker.clock.runFor(100);
   expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toHaveLength(broker.log.sizeBytes);
+});
+
+test('a damaged record count at the end of a segment costs no later segment', () => {
+  const broker = new Broker();
+  for (const records of ['a=1', 'b=2', 'c=3']) {
+    broker.log.roll();
+    broker.add(records);
+  }
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), LAST_OFFSET_DELTA_AT, 0);
+  broker.start();
+  expect(contentsOf(broker.log, 1)).toEqual(['1:2', '2:3']);
+});
+
+test('a log that is killed at any step of being emptied keeps its start', () => {
+  const broker = new Broker();
+  for (const records of ['a=1', 'b=2', 'c=3']) {
+    broker.log.roll();
+    broker.add(records);
+  }
+  const firstSegments = new Set<string | undefined>();
+  broker.disk.onStep = () => firstSegments.add(broker.disk.list('/data/t-0').find((name) => name.endsWith('.log')));
+  broker.log.truncateFullyAndStartAt(0);
+  expect([...firstSegments]).toEqual([offsetFileName(0, '.log'), undefined]);
 });
 
 test('a search by time goes on after a segment whose late records were deleted', () => {

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import * as batch from '../../../common/records/record-batch.ts';
 import { suffixedLogDirPath } from '../directories/directory-removal.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
+import { hasValidCrc } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import { readLastHeader } from './segment-tail.ts';
 
@@ -16,9 +17,9 @@ export function findMergedSegments(segments: readonly LogSegment[], cleanedOffse
     const nextOffset = segment.nextSegment?.baseOffset;
     if (nextOffset === undefined || merged.has(segment)) continue;
     const last = readLastHeader(segment, segment.sizeBytes);
-    if (typeof last === 'string' || last.lastOffset < nextOffset) continue;
+    if (typeof last === 'string' || last.lastOffset < nextOffset || !hasValidCrc(segment, last.position, last)) continue;
     const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
-    // The CRC does not cover the offsets of a batch, so an index, a copy or the batch before it must confirm them.
+    // The CRC does not cover the base offset, so an index, a copy or the batch before it must confirm it.
     const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
     const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));

@@ -122,6 +122,8 @@ export class LogLoader {
     this.#findDeletedGap(validatedStart);
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
+    // A snapshot in the compacted part may have an open transaction whose marker is gone.
+    producers.removeSnapshotsBefore(Math.min(this.#options.cleanedOffset ?? 0, this.#segments.at(-1)?.baseOffset ?? 0));
     const checkpointedStart = Math.max(validatedStart, this.#segments[0]?.baseOffset ?? 0);
     const hadEpochs = this.#epochs.earliest !== undefined;
     const logEndOffset = this.#recover(producers, checkpointedStart);

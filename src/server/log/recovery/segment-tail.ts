@@ -5,6 +5,7 @@ import type { LogSegment } from '../segments/log-segment.ts';
 const headerBytes = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
 interface LastHeader extends BatchHeaderInfo {
+  readonly position: number;
   readonly crc: number;
   /** The offset after the previous batch, if that was read. */
   readonly expectedOffset: number | undefined;
@@ -23,8 +24,8 @@ export function readLastHeader(
     file.handle().read(headerBytes, 0, headerBytes.length, position);
     const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (header === undefined) return 'corrupt';
+    if (position + header.sizeBytes === sizeBytes) return { ...header, position, crc: batch.storedCrc(headerBytes, 0), expectedOffset };
     position += header.sizeBytes;
-    if (position === sizeBytes) return { ...header, crc: batch.storedCrc(headerBytes, 0), expectedOffset };
     expectedOffset = header.lastOffset + 1;
   }
   return 'incomplete';

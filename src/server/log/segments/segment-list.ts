@@ -293,7 +293,8 @@ export class SegmentList {
     this.finishRenames();
     const removed = this.#segments;
     this.#segments = [];
-    this.#asyncDelete(removed, delayMs);
+    // The newest go first. After a crash, a log without its oldest segments would look as if retention had deleted them.
+    this.#asyncDelete(removed.toReversed(), delayMs);
     this.#push(createSegment(this.#environment, this.#directory, offset, config));
   }
 

@@ -95,7 +95,8 @@ export class PartitionOracle implements ClusterObserver {
   /** Checks all nodes, or the given ones. Throws an Error at the first violation. */
   check(nodes: Iterable<SimulatedNode> = this.#cluster.nodes): void {
     for (const node of nodes) {
-      if (node.server === undefined) continue;
+      // A process that has died in a write has no working files, and may be in any state.
+      if (node.server === undefined || node.clock.isDead) continue;
       for (const partition of node.server.internals.replicaManager.partitions()) {
         this.#checkPartition(node, partition);
         this.#promptness.check(node, partition);
@@ -195,6 +196,7 @@ export class PartitionOracle implements ClusterObserver {
     if (isSame) return;
     if (logEndOffset < replica.logEndOffset) {
       this.counts.truncations++;
+      for (const offset of replica.held.keys()) if (offset >= logEndOffset) replica.held.delete(offset);
       this.onTruncation?.(node);
     }
     if (replica.committed.isShortLived && replica.logStartOffset >= 0) {
@@ -226,7 +228,7 @@ export class PartitionOracle implements ClusterObserver {
 
   #checkSideFiles(node: SimulatedNode, { log }: Partition, committed: CommittedPartition): void {
     // A process whose disk has failed is about to end, and may have been interrupted anywhere.
-    if (!this.#checksSideFiles || !committed.isWhole(log) || node.clock.isDead || node.lastFailedLife === node.life)
+    if (!this.#checksSideFiles || !committed.isWhole(log) || node.lastFailedLife === node.life)
       return;
     const problem =
       sideFileProblem(log, committed, this.#random) ??
