@@ -81,6 +81,6 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     file: 'src/server/broker/kraft/broker-lifecycle.ts',
     from: 'const { errorName } = error;',
     to: 'const { errorName } = error; this.#failure = undefined;',
-    test: { file: 'test/server/broker/kraft/broker-lifecycle.test.ts', name: 'back off' },
+    test: { file: 'test/server/broker/kraft/broker-lifecycle.test.ts', name: 'back off|keeps its epoch' },
   },
 ];
