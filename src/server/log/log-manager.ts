@@ -55,6 +55,8 @@ export class LogManager {
       for (const path of options.directories) directories.open(path);
       if (directories.metadataLogDir !== undefined) manager.corruptionRegistry.load(directories.metadataLogDir.path);
       for (const directory of [...directories.online]) manager.#loadLogsOrTakeOffline(directory);
+      if (directories.hasOffline && directories.liveLogDirs.length === 0)
+        throw new KafkaError('KAFKA_STORAGE_ERROR', 'all directories in log.dirs have failed');
       manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
       manager.#persistDataLoss();
       return manager;

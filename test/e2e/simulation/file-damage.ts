@@ -112,7 +112,13 @@ export function loseRecords(disk: SimulatedFileSystem, directory: string, random
 
 /** Flips a bit in the records of the metadata log, or empties one of the two files with the vote. */
 export function damageMetadata(disk: SimulatedFileSystem, directory: string, random: Random): string {
-  const names = disk.list(directory).filter((name) => /\.log$|^quorum-state$/.test(name));
+  const textOf = (name: string): string =>
+    disk.exists(`${directory}/${name}`) ? disk.readFile(`${directory}/${name}`).toString() : '?';
+  // A power failure may have taken the copy. A controller that has neither file rightly refuses to start.
+  const hasCopy = textOf('quorum-state.copy').includes(textOf('quorum-state'));
+  const names = disk
+    .list(directory)
+    .filter((name) => name.endsWith(LOG_SUFFIX) || (hasCopy && name === 'quorum-state'));
   const path = `${directory}/${pick(random, names)}`;
   if (!path.endsWith(LOG_SUFFIX)) disk.writeFileAtomically(path, '');
   else {

@@ -104,9 +104,9 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   // 6893af36d
   {
     name: 'restored segments stay beside the compacted segment that replaced them',
-    file: LOG_LOADER,
-    from: 'findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0)',
-    to: '[]',
+    file: `${LOG}/recovery/leftover-segments.ts`,
+    from: 'merged.has(segment)) continue;',
+    to: 'true) continue;',
   },
   // 6893af36d
   {
@@ -250,14 +250,14 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: '    this.#core.markDirtyFrom(this.#core.logEndOffset);\n',
     to: '',
   },
-  // 2153fe923
+  // The last commit of 0.8.0
   {
     name: "the cleaner's checkpoint stays above the log end after a truncation inside a batch",
     file: `${LOG}/log-appender.ts`,
     from: 'this.#core.markDirtyFrom(this.#core.logEndOffset);',
     to: 'if (!this.hasAppended) this.#core.markDirtyFrom(this.#core.logEndOffset);\n    this.hasAppended = true;',
   },
-  // 2153fe923
+  // The last commit of 0.8.0
   {
     name: "a log gets the cleaner's checkpoint of its former data directory",
     file: `${LOG}/log-manager.ts`,
@@ -379,5 +379,17 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: LOG_LOADER,
     from: '    producers.removeSnapshotsBefore(',
     to: '    void (',
+  },
+  {
+    name: 'an eligible leader replica truncates its log at a gap',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: ' || elr.includes(this.#environment.nodeId)',
+    to: '',
+  },
+  {
+    name: 'heartbeats wait on the dead connection of a controller that is elected again',
+    file: `${BROKER}/peers/controller-channel.ts`,
+    from: 'if (isElectedAgain && ',
+    to: 'if (false && ',
   },
 ];

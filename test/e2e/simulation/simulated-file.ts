@@ -1,6 +1,9 @@
 import type { Clock } from '../../../src/common/base/clock.ts';
 import type { Random } from '../../../src/common/base/random.ts';
 
+/** As small as the simulated segments, but a checkpoint of one line fits into it. */
+const PAGE_BYTES = 64;
+
 /**
  * A file with its current content and the content that is on the disk. The file is sparse: after `content` there are zeros
  * up to `length`.
@@ -164,7 +167,7 @@ export class SimulatedFile {
     const zerosFrom = from + random.int(extra + 1);
     // Pages are written in any order, so other new bytes may follow the zeros.
     const zerosTo = [zerosFrom, kept.length, zerosFrom + random.int(kept.length - zerosFrom + 1)][random.int(3)];
-    kept.fill(0, zerosFrom, zerosTo);
+    kept.fill(0, zerosFrom, zerosTo === zerosFrom || kept.length > PAGE_BYTES ? zerosTo : kept.length);
     return kept;
   }
 }

@@ -20,6 +20,8 @@ export interface SlowApis {
   readonly maxDelayMs: number;
 }
 
+const RETRANSMISSION_MS = 1000;
+
 export const CALM_LINKS: LinkConditions = { minDelayMs: 0.1, maxDelayMs: 2, stallChance: 0, stallMs: 0 };
 
 /** A process that can use the simulated network. */
@@ -128,8 +130,9 @@ export class SimulatedSocket extends Duplex implements AcceptedStream {
     this.#network.whenOpen(this.process.host, peer.process.host, () => {
       if (peer.process.clock.isDead) {
         // If the machine has restarted, it does not know this connection and resets it. While the machine is down, nobody
-        // answers.
+        // answers, and TCP sends the data again.
         if (this.#network.isUp(peer.process.host)) this.#network.later(() => this.reset('ECONNRESET'));
+        else if (!this.destroyed) this.process.clock.schedule(RETRANSMISSION_MS, () => this.#arrive(segment));
         return;
       }
       peer.process.clock.run(() => {

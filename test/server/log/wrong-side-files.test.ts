@@ -228,13 +228,16 @@ describe('a refreshed backup', () => {
   });
 });
 
-test.each(['flush', 'flushInBackground'] as const)('after %s, a power failure keeps the directory of a log', (method) => {
-  const broker = new Broker();
-  broker.add('a=1');
-  broker.log[method]();
-  broker.clock.runFor(100);
-  expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toHaveLength(broker.log.sizeBytes);
-});
+test.each(['flush', 'flushInBackground'] as const)(
+  'after %s, a power failure keeps the directory of a log',
+  (method) => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.log[method]();
+    broker.clock.runFor(100);
+    expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toHaveLength(broker.log.sizeBytes);
+  },
+);
 
 test('a damaged record count at the end of a segment costs no later segment', () => {
   const broker = new Broker();

@@ -86,7 +86,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     onBootstrap: (values) => controllerHost.bootstrap(values),
     onLeaderChange: (leader) => {
       controllerHost.leaderChanged(leader);
-      channel.leaderChanged();
+      channel.leaderChanged(leader);
       deadNodes.onLeaderChange();
     },
     onMetadataApplied: () => {

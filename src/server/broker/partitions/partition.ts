@@ -184,9 +184,9 @@ export class Partition {
     return true;
   }
 
-  /** Empties the log, unless the replica has become eligible to lead meanwhile. Throws KAFKA_STORAGE_ERROR. */
+  /** Empties the log, unless the replica is in the ISR, or has become eligible to lead meanwhile. Throws KAFKA_STORAGE_ERROR. */
   startOver(): void {
-    if (this.prepareFetch()) return;
+    if (this.prepareFetch() || this.isr.includes(this.#environment.nodeId)) return;
     const { log } = this;
     const { leader } = this.#registration;
     log.isIncomplete = true;
@@ -202,12 +202,12 @@ export class Partition {
   }
 
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
-  // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR keeps its
+  // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR or ELR keeps its
   // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
   // A compacted log with missing records starts over instead.
   #truncateAtCorruption(): void {
-    const { leader, isr } = this.#registration;
-    if (leader < 0 || isr.includes(this.#environment.nodeId)) return;
+    const { leader, isr, elr } = this.#registration;
+    if (leader < 0 || isr.includes(this.#environment.nodeId) || elr.includes(this.#environment.nodeId)) return;
     const { corruptions, highWatermark } = this.log;
     const first = corruptions.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
     if (first?.kind === 'missing' && this.log.config.cleanupPolicy.includes('compact')) {

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { NodeChannel, NodeNetwork } from '../../../common/network/node-network.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
-import type { RaftDestination } from '../../raft/raft-types.ts';
+import type { LeaderAndEpoch, RaftDestination } from '../../raft/raft-types.ts';
 import * as calls from './controller-calls.ts';
 
 export interface ControllerChannelOptions {
@@ -42,6 +42,7 @@ export class ControllerChannel {
   readonly #channels: NodeChannel[] = [];
   readonly #waiting = new Set<Call>();
   #retryTimer: Timer | undefined;
+  #lastLeader: LeaderAndEpoch | undefined;
   #isClosed = false;
 
   readonly registerBroker = this.#defineMethod(calls.registerBroker);
@@ -155,9 +156,14 @@ export class ControllerChannel {
   }
 
   /** Called when the quorum has a new leader, or when its leader has become active. Sends the waiting requests again. */
-  leaderChanged(): void {
-    // The previous leader may be frozen or partitioned away, and never respond to its pending requests.
-    for (const channel of this.#channels) channel.disconnectIfMoved();
+  leaderChanged({ leaderId, epoch }: LeaderAndEpoch): void {
+    const isElectedAgain = leaderId === this.#lastLeader?.leaderId && epoch !== this.#lastLeader?.epoch;
+    if (leaderId !== undefined) this.#lastLeader = { leaderId, epoch };
+    // The previous leader may be frozen or partitioned away, or have lost its power, and never respond to its pending requests.
+    for (const channel of this.#channels) {
+      if (isElectedAgain && leaderId !== undefined) channel.disconnect('the controller was elected again');
+      else channel.disconnectIfMoved();
+    }
     if (this.#waiting.size > 0) this.#retry();
   }
 

@@ -10,14 +10,22 @@ import { hasValidCrc } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import { readLastHeader } from './segment-tail.ts';
 
-/** The segments that an earlier one reaches into, because the cleaner has merged them into it, or it has grown again after a truncation. */
-export function findMergedSegments(segments: readonly LogSegment[], cleanedOffset: number): LogSegment[] {
+/**
+ * The segments that an earlier one reaches into, because the cleaner has merged them into it, or it has grown again after a truncation.
+ * @param onOverlap gets a segment that reaches into one with newer records
+ */
+export function findMergedSegments(
+  segments: readonly LogSegment[],
+  cleanedOffset: number,
+  onOverlap: (segment: LogSegment) => void,
+): LogSegment[] {
   const merged = new Set<LogSegment>();
   for (const segment of segments) {
     const nextOffset = segment.nextSegment?.baseOffset;
     if (nextOffset === undefined || merged.has(segment)) continue;
     const last = readLastHeader(segment, segment.sizeBytes);
-    if (typeof last === 'string' || last.lastOffset < nextOffset || !hasValidCrc(segment, last.position, last)) continue;
+    if (typeof last === 'string' || last.lastOffset < nextOffset || !hasValidCrc(segment, last.position, last))
+      continue;
     const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
     // The CRC does not cover the base offset, so an index, a copy or the batch before it must confirm it.
     const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
@@ -32,6 +40,7 @@ export function findMergedSegments(segments: readonly LogSegment[], cleanedOffse
           ? other.sizeBytes === 0
           : (own.leaderEpoch - last.leaderEpoch || own.lastOffset - last.lastOffset) <= 0;
       if (isOlder || (last.lastOffset < cleanedOffset && other.nextSegment !== undefined)) merged.add(other);
+      else onOverlap(segment);
     }
   }
   return [...merged];

@@ -110,7 +110,9 @@ export class LogLoader {
     if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(this.#environment.filePool, true);
     this.#loadSegments(names);
     this.#setAside(
-      findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0),
+      findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0, (segment) =>
+        this.#withCorruptIndexes.add(segment),
+      ),
       'compaction or a truncation has replaced',
     );
     this.#restorations = findRestorations(

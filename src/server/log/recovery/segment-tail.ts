@@ -24,7 +24,8 @@ export function readLastHeader(
     file.handle().read(headerBytes, 0, headerBytes.length, position);
     const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (header === undefined) return 'corrupt';
-    if (position + header.sizeBytes === sizeBytes) return { ...header, position, crc: batch.storedCrc(headerBytes, 0), expectedOffset };
+    if (position + header.sizeBytes === sizeBytes)
+      return { ...header, position, crc: batch.storedCrc(headerBytes, 0), expectedOffset };
     position += header.sizeBytes;
     expectedOffset = header.lastOffset + 1;
   }

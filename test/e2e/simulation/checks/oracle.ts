@@ -213,7 +213,7 @@ export class PartitionOracle implements ClusterObserver {
     if (replica.logEndOffset < 0 || logEndOffset < replica.logEndOffset || swapCount !== replica.swapCount)
       this.#checkSideFiles(node, partition, committed);
     else if (
-      logEndOffset > replica.logEndOffset &&
+      logEndOffset > Math.max(replica.logEndOffset, logStartOffset) &&
       (log.cleanerCheckpoint ?? 0) > Math.max(replica.logEndOffset, logStartOffset)
     )
       throw new Error(`${partition} on ${node.host} counts its new records as compacted`);
@@ -228,8 +228,7 @@ export class PartitionOracle implements ClusterObserver {
 
   #checkSideFiles(node: SimulatedNode, { log }: Partition, committed: CommittedPartition): void {
     // A process whose disk has failed is about to end, and may have been interrupted anywhere.
-    if (!this.#checksSideFiles || !committed.isWhole(log) || node.lastFailedLife === node.life)
-      return;
+    if (!this.#checksSideFiles || !committed.isWhole(log) || node.lastFailedLife === node.life) return;
     const problem =
       sideFileProblem(log, committed, this.#random) ??
       (node.hasWrittenAll ? cleanerCheckpointProblem(log, committed) : undefined);

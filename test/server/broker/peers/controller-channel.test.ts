@@ -123,7 +123,7 @@ describe('a request to the active controller', () => {
     const { fake, address } = await remote(1);
     fake.on(brokerHeartbeatRequest, brokerHeartbeatResponse, () => ({ isFenced: false }));
     leader = address;
-    channel.leaderChanged();
+    channel.leaderChanged({ leaderId: leader?.id, epoch: 2 });
     expect(await answer).toMatchObject({ isFenced: false });
   });
 
@@ -164,9 +164,24 @@ describe('a request to the active controller', () => {
     const next = await remote(2);
     next.fake.on(brokerHeartbeatRequest, brokerHeartbeatResponse, () => ({ isFenced: false }));
     leader = next.address;
-    channel.leaderChanged();
+    channel.leaderChanged({ leaderId: leader?.id, epoch: 2 });
     expect(await answer).toMatchObject({ isFenced: false });
     await until('the old connection is closed', () => old.fake.sockets.size === 0);
+  });
+
+  test('is sent again when a controller that has lost its power is elected again', async () => {
+    const { fake, address } = await remote(1);
+    let asked = 0;
+    fake.on(brokerHeartbeatRequest, brokerHeartbeatResponse, () => (++asked === 1 ? 'silence' : { isFenced: false }));
+    leader = address;
+    channel.leaderChanged({ leaderId: address.id, epoch: 1 });
+    const answer = heartbeat();
+    await until('the leader was asked', () => asked === 1);
+    channel.leaderChanged({ leaderId: address.id, epoch: 1 });
+    channel.leaderChanged({ leaderId: undefined, epoch: 2 });
+    expect(fake.sockets.size).toBe(1);
+    channel.leaderChanged({ leaderId: address.id, epoch: 2 });
+    expect([await answer, asked]).toMatchObject([{ isFenced: false }, 2]);
   });
 
   test('is repeated when the connection breaks', async () => {
@@ -194,7 +209,7 @@ describe('a request to the active controller', () => {
     );
     await expect(result).rejects.toMatchObject({ errorName: 'REQUEST_TIMED_OUT' });
     attempts[0]?.(new KafkaError('REQUEST_TIMED_OUT'));
-    channel.leaderChanged();
+    channel.leaderChanged({ leaderId: leader?.id, epoch: 2 });
     expect(attempts).toHaveLength(1);
   });
 

@@ -209,7 +209,8 @@ export class ReplicaFetcher {
     this.#listOffset(partition, state, LATEST, retry, () => {
       try {
         partition.startOver();
-        resume(0);
+        if (partition.prepareFetch()) resume(0);
+        else retry();
       } catch (error) {
         this.#appendFailed(partition, state, error);
       }
