@@ -161,6 +161,13 @@ export class LogManager {
       configs.set(topic, config);
       const isClean = directory.hadCleanShutdown && recoveredName === undefined;
       const log = this.#openLog(directory, topic, partition, undefined, isClean, config);
+      // A creation that has failed on a full disk leaves an empty directory, and may then succeed in another data directory.
+      const hasIt = (other: DataDirectory): boolean =>
+        other !== directory && fileSystem.exists(`${other.path}/${name}`);
+      if (log.logEndOffset === 0 && this.#directories.online.some(hasIt)) {
+        log.closeAndRenameDirectory('stray', this.#directories.renames);
+        continue;
+      }
       if (log.isTopicIdLostBeforeSync) {
         if (!directory.hasLostRecoveryPoints()) {
           this.#setAsideUnidentified(log);

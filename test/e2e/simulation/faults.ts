@@ -432,7 +432,9 @@ export class Faults {
   #damageMetadata(node: SimulatedNode): boolean {
     const { random, nodes } = this.#cluster;
     const voterCounts = nodes.map(({ server }) => server?.internals.raft.status.voters.length ?? 0);
-    if (!this.#canBeReplaced(node) || (node.isController && Math.min(...voterCounts) < 3)) return false;
+    // A controller that began alone knows the others only from its log. Without that, it rightly refuses to start.
+    const beganAlone = node.server?.config.boolean('controller.quorum.auto.join.enable') === true;
+    if (!this.#canBeReplaced(node) || (node.isController && (beganAlone || Math.min(...voterCounts) < 3))) return false;
     this.#forgetful = { node, life: node.life };
     this.#metadataEndAtLoss = node.server?.internals.raft.logEndOffset ?? 0;
     this.#cluster.kill(node);

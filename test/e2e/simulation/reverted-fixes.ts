@@ -392,4 +392,16 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: 'if (isElectedAgain && ',
     to: 'if (false && ',
   },
+  {
+    name: 'an empty directory from a failed creation stops the next start',
+    file: `${LOG}/log-manager.ts`,
+    from: 'log.logEndOffset === 0 && this.#directories',
+    to: 'false && this.#directories',
+  },
+  {
+    name: 'a repair in place leaves its batches out of the indexes',
+    file: `${LOG}/segments/log-segment.ts`,
+    from: '    this.#index();\n    this.seal();\n    this.sync(true);',
+    to: '    if (endPosition >= this.sizeBytes) this.#index();\n    this.seal();\n    this.sync(true);',
+  },
 ];

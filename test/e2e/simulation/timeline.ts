@@ -49,6 +49,8 @@ export class Timeline {
   async runFor(durationMs: number): Promise<void> {
     const { clock } = this.#cluster;
     const untilMs = clock.monotonicMs() + durationMs;
+    // A process that the caller has just started opens its files before any event can kill it.
+    await afterMicrotasks();
     while (await this.#step(untilMs));
     clock.runFor(Math.max(0, untilMs - clock.monotonicMs()));
     await turn();

@@ -4,6 +4,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/topic-configs.ts';
 import { BatchBuilder, type BatchOptions } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
+import { BATCH_HEADER_SIZE } from '../../../src/common/records/record-batch.ts';
 import { dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
@@ -33,9 +34,9 @@ class Broker {
     this.start();
   }
 
-  start(cleanerDedupeBufferBytes = 1 << 20): void {
+  start(cleanerDedupeBufferBytes = 1 << 20, directories = ['/data']): void {
     const environment = { ...setUp({ fileSystem: this.disk }).environment, clock: this.clock };
-    const options = { directories: ['/data'], configOf: () => this.#config, verifyTransactions: () => false };
+    const options = { directories, configOf: () => this.#config, verifyTransactions: () => false };
     this.manager = LogManager.open({ ...options, environment, cleanerDedupeBufferBytes });
     this.log = this.manager.getOrCreate('t', 0, TOPIC_ID);
     this.log.updateHighWatermark(this.log.logEndOffset);
@@ -261,6 +262,40 @@ test('a log that is killed at any step of being emptied keeps its start', () => 
   broker.disk.onStep = () => firstSegments.add(broker.disk.list('/data/t-0').find((name) => name.endsWith('.log')));
   broker.log.truncateFullyAndStartAt(0);
   expect([...firstSegments]).toEqual([offsetFileName(0, '.log'), undefined]);
+});
+
+test.each([[['/data', '/more']], [['/more', '/data']]])(
+  'an empty directory of the same log in %j does not stop a start',
+  (directories) => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.manager.close(1);
+    broker.disk.makeDirectory('/more/t-0');
+    broker.disk.writeFileAtomically('/more/meta.properties', `directory.id=${TOPIC_ID}\n`);
+    broker.start(undefined, directories);
+    expect([contentsOf(broker.log), broker.disk.exists('/more/t-0')]).toEqual([['0:1'], false]);
+  },
+);
+
+test('a search by time finds a batch that was repaired after a recovery', () => {
+  const broker = new Broker({ indexIntervalBytes: 1 });
+  const startMs = broker.clock.nowMs();
+  for (const [records, pauseMs] of [
+    ['a=1', 20],
+    ['b=2', -10],
+    ['c=3', 5],
+    ['d=4', 0],
+  ] as const) {
+    broker.add(records);
+    broker.clock.freeze(pauseMs);
+  }
+  const bytes = Buffer.concat(broker.log.read(1, 1, 4, true).chunks);
+  broker.log.roll();
+  broker.kill();
+  broker.disk.flipBit(pathOf(0), bytes.length + BATCH_HEADER_SIZE, 0);
+  broker.start();
+  for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
+  expect(broker.log.offsetForTimestamp(startMs + 15)?.offset).toBe(1);
 });
 
 test('a search by time goes on after a segment whose late records were deleted', () => {

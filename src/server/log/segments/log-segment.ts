@@ -377,14 +377,14 @@ export class LogSegment implements ScannedSegment {
       if (endPosition > position) this.#truncateFile(position);
       this.health.remove(corruptRange);
       for (const bytes of batches) this.append([bytes], bytes.length);
-      // Drop the index entries of the corrupt batches: after a restart they would indicate missing records.
-      this.#index();
-      this.seal();
     } else {
       this.file.handle().write(batches, position);
       this.health.remove(corruptRange);
       this.health.markChecked(position, endPosition);
     }
+    // Indexes that a recovery has built lack these batches. Older ones may name offsets that are gone now.
+    this.#index();
+    this.seal();
     this.sync(true);
   }
 

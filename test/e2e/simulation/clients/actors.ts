@@ -144,7 +144,12 @@ export class Producer {
   #send(): void {
     if (this.#isWaiting) return;
     const leader = this.#client.partition(this.topic, this.partition);
-    if (leader === undefined) {
+    // Old metadata may name a deleted topic of the same name, whose sequence numbers would not carry over.
+    const topicId = this.#client.topicId(this.topic);
+    if (
+      leader === undefined ||
+      (topicId !== undefined && this.#context.oracle.committed(topicId, this.partition).isDoomed)
+    ) {
       this.#retryLater();
       return;
     }

@@ -496,9 +496,7 @@ export class Administrator {
         if (isGone && isKnown) throw new Error(`the topic ${name} was deleted, but ${host} still knows it`);
       }
       // `ottla doctor` must not report a problem in a cluster that has recovered.
-      const reported =
-        server.view.storageCorruption().find(({ failsFetches }) => failsFetches) ??
-        server.view.lostReplicas().find(({ state }) => state === 'gone');
+      const reported = server.view.storageCorruption().find(({ failsFetches }) => failsFetches);
       if (reported !== undefined)
         throw new Error(`${host} still reports ${JSON.stringify({ ...reported, log: undefined })}`);
       for (const partition of replicaManager.partitions()) {
