@@ -131,6 +131,10 @@ export class Faults {
   /** Ends all faults for good. */
   stop(): void {
     this.#isOver = true;
+    const { node, life } = this.#forgetful ?? {};
+    // A node that was to lose data with its next failure has lost none.
+    if (node?.life === life && node?.isRunning && !node.clock.isDead && !node.isClosing && node.lastFailedLife !== life)
+      this.#forgetful = undefined;
     this.calmDown();
   }
 

@@ -1,4 +1,5 @@
 /** What people and tools do to the files of a stopped broker. Each function returns what it did, in words. */
+import { dirname } from 'node:path';
 import type { Random } from '../../../src/common/base/random.ts';
 import { BATCH_HEADER_SIZE, MAGIC_AT } from '../../../src/common/records/record-batch.ts';
 import { LOG_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
@@ -75,11 +76,14 @@ export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
   return `${how} ${kind}`;
 }
 
-/** Copies the disk over its backup without deleting anything, as `cp -a` does. Directories that are gone stay so. */
+/** Copies the disk over its backup without deleting anything, as `cp -a` does. The files of deleted topics stay away. */
 export function refreshBackup(broker: StoppedBroker, random: Random): string {
   const { disk, dataDirectories, backup } = broker;
   for (const path of filesIn(backup, dataDirectories)) {
-    if (!disk.exists(path) && disk.isDirectory(path.slice(0, path.lastIndexOf('/'))))
+    const metadata = `${dirname(path)}/partition.metadata`;
+    const isSameTopic =
+      !backup.exists(metadata) || (disk.exists(metadata) && disk.readFile(metadata).equals(backup.readFile(metadata)));
+    if (!disk.exists(path) && disk.isDirectory(dirname(path)) && isSameTopic)
       disk.writeFileAtomically(path, backup.readFile(path));
   }
   if (random.int(2) === 0) return 'a refreshed backup';
@@ -106,7 +110,7 @@ export function loseRecords(disk: SimulatedFileSystem, directory: string, random
   // A later power failure must not bring the files back.
   disk.syncDirectory(directory);
   if (how === 'is removed') disk.removeDirectory(directory);
-  disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
+  disk.syncDirectory(dirname(directory));
   return `${directory} ${how}${how === 'loses its end' ? ` from ${Number(from)} on` : ''}`;
 }
 

@@ -1,6 +1,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { type Coverage, NO_COVERAGE, sumOf } from './coverage.ts';
 
+/** Seeds make much short-lived garbage. A larger young generation saves a fifth of their CPU time. */
+const NODE_OPTIONS = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'];
+
 /** A worker's report about a seed. */
 export interface SeedReport {
   readonly seed: number;
@@ -56,7 +59,7 @@ export function runPool(options: PoolOptions): Promise<PoolResult> {
         if (current === undefined) worker.disconnect();
         else worker.send({ seed: current });
       };
-      const worker = fork(options.file, [...options.args, '--worker'], { stdio: 'inherit' });
+      const worker = fork(options.file, [...options.args, '--worker'], { stdio: 'inherit', execArgv: NODE_OPTIONS });
       worker.on('message', (message: SeedReport) => {
         addReport(message);
         next(worker);

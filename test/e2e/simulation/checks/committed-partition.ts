@@ -295,14 +295,17 @@ export class CommittedPartition {
   /**
    * Describes a producer whose last batch is gone; undefined when there is none. Compaction must keep the header of that
    * batch, even without records.
+   * @param mayHaveNewer true when the log has other records than the committed ones. What it drops then stays gone after a truncation.
    */
-  forgottenProducer(log: PartitionLog): string | undefined {
+  forgottenProducer(log: PartitionLog, mayHaveNewer: boolean): string | undefined {
     if (this.#damageOf(log) !== undefined) return undefined;
     const batches = new Set<number>();
-    for (const [offset] of batchesOf(log, log.logStartOffset, this.endOffset)) batches.add(offset);
+    for (const [offset] of batchesOf(log, log.logStartOffset, Math.min(log.logEndOffset, this.endOffset)))
+      batches.add(offset);
     for (const [producerId, offset] of this.#lastBatches) {
-      if (offset < log.logStartOffset || batches.has(offset)) continue;
-      return `lost the last batch of producer ${producerId} at ${offset}`;
+      if (offset < log.logStartOffset || offset >= log.logEndOffset || batches.has(offset)) continue;
+      if (!mayHaveNewer) return `lost the last batch of producer ${producerId} at ${offset}`;
+      this.#lastBatches.delete(producerId);
     }
     return undefined;
   }

@@ -59,15 +59,15 @@ export class DiskCopy {
   /** Throws an Error at a violation. */
   run(): void {
     const { random, broker, isBetweenOperations } = this.#options;
-    const startCount = 1 + random.int(3);
-    const damagedStart = random.int(startCount + 1);
+    const startCount = 2 + random.int(2);
+    const damagedStart = random.int(4) === 0 ? -1 : Math.max(random.int(startCount), Number(!isBetweenOperations));
     for (let i = 0; i < startCount; i++) {
-      if (i === damagedStart && (isBetweenOperations || i > 0)) this.#damage(i === 0);
+      if (i === damagedStart) this.#damage(i === 0);
       else if (random.int(2) === 0) this.#restore();
       const manager = this.#open();
       this.#checkLogs(manager, (log, expected) => log && this.#repair(manager, log, expected));
       this.#checkLogs(manager, (log, expected) => this.#problemAfterStart(manager, log, expected));
-      if (random.int(2) === 0) this.#compact(manager);
+      if (random.int(3) === 0) this.#compact(manager);
       const isClean = random.int(2) === 0;
       this.#history.push(isClean ? 'a start and a stop' : 'a start and a kill');
       manager.corruptionRegistry.save();

@@ -246,9 +246,7 @@ export class PartitionOracle implements ClusterObserver {
       committed.difference(log, log.logStartOffset, verified, left) ??
       committed.tooEarly(held, left, log.segmentBaseOffsets.at(-1) ?? 0, node.clock.latestMs) ??
       // The producer may have a newer batch that is not committed yet. A deposed leader may have other records up to the same end.
-      (log.logEndOffset === verified && verified === committed.endOffset
-        ? committed.forgottenProducer(log)
-        : undefined);
+      committed.forgottenProducer(log, log.logEndOffset !== verified || verified !== committed.endOffset);
     if (problem !== undefined) throw new Error(`${partition} on ${node.host} was compacted and ${problem}`);
     replica.held = left;
     if (!committed.isCompacted) return;

@@ -52,12 +52,25 @@ function epochProblem(
   return undefined;
 }
 
-function producerProblem(log: PartitionLog, batches: readonly Buffer[]): string | undefined {
+function producerProblem(
+  log: PartitionLog,
+  committed: CommittedPartition,
+  batches: readonly Buffer[],
+): string | undefined {
   const lastBatches = new Map(batches.map((bytes) => [batch.producerId(bytes, 0), bytes]));
   const states = new Map(log.activeProducers().map((state) => [state.producerId, state]));
   for (const [producerId, last] of lastBatches) {
     if (producerId < 0) continue;
     const state = states.get(producerId);
+    // Compaction removes the records of an aborted transaction. It is open again when a crash has taken its marker.
+    const { currentTransactionStartOffset: openOffset = -1 } = state ?? {};
+    if (
+      committed.isCompacted &&
+      openOffset > batch.lastOffset(last, 0) &&
+      committed.kindAt(openOffset) === 'aborted' &&
+      openOffset < log.logEndOffset
+    )
+      continue;
     const isData = !batch.isControl(last, 0);
     const hasSequence = isData && batch.baseSequence(last, 0) >= 0;
     const isRight =
@@ -92,7 +105,8 @@ export function cleanerCheckpointProblem(log: PartitionLog, committed: Committed
 /** Checks the indexes, the leader epochs and the producer state of a log without damage. */
 export function sideFileProblem(log: PartitionLog, committed: CommittedPartition, random: Random): string | undefined {
   const batches = [...batchesOf(log, log.logStartOffset, log.logEndOffset)].map(([, bytes]) => bytes);
-  let problem = epochProblem(log, committed, batches) ?? producerProblem(log, batches) ?? committed.wrongOutcome(log);
+  let problem =
+    epochProblem(log, committed, batches) ?? producerProblem(log, committed, batches) ?? committed.wrongOutcome(log);
   for (let i = 0; i < LOOKUP_COUNT; i++) {
     const sample = pick(random, batches);
     if (sample !== undefined) problem ??= offsetIndexProblem(log, sample) ?? timeIndexProblem(log, batches, sample);
