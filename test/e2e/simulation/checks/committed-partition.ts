@@ -261,7 +261,7 @@ export class CommittedPartition {
     const damage = this.#damageOf(log);
     if (damage === undefined || log.corruptions.some(({ nextOffset }) => nextOffset > log.logStartOffset)) return false;
     const from = Math.max(damage.firstOffset, log.logStartOffset);
-    const to = Math.min(damage.nextOffset, this.endOffset);
+    const to = this.endBefore(damage.nextOffset);
     try {
       if (from < to) {
         if (log.logEndOffset < to) return false;

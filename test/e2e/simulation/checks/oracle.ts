@@ -332,6 +332,8 @@ export class PartitionOracle implements ClusterObserver {
       // The leader learns of the restart from the metadata, which remove the follower from the ISR.
       const epochs = [internals, node.server?.internals].map((known) => known?.loader.image.brokers.get(id)?.epoch);
       if (epochs.some((epoch) => epoch !== follower.brokerEpoch)) continue;
+      // A replica that has found a loss does not lead, and is on its way out of the ISR.
+      if (internals?.logManager.lostLogs.endOffsetOf(replica.log.topicPartition) !== undefined) continue;
       const { logEndOffset } = replica.log;
       const needed = Math.max(leader.log.highWatermark, leadership.isr.includes(id) ? 0 : leadership.epochStartOffset);
       if (logEndOffset >= needed) continue;

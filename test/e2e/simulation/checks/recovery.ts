@@ -49,17 +49,32 @@ export class RecoveryCheck {
     }
   }
 
+  #wholeLogsOf(node: SimulatedNode): Expected[] {
+    return this.#oracle.keptLogsOf(node).flatMap((kept) => {
+      const log = node.server?.internals.logManager.get(kept.topic, kept.partition);
+      return log !== undefined && kept.committed.isWhole(log)
+        ? { ...kept, config: log.config, directory: log.directory }
+        : [];
+    });
+  }
+
   #copy(node: SimulatedNode, step?: string): void {
     if (!node.isReady || this.#pending.has(node) || this.count >= MAX_COPIES) return;
     const clock = new SimulatedClock(this.#cluster.clock.nowMs() + CLOCK_AHEAD_MS);
     const isPowerFailure = this.#random.int(3) < (step === undefined ? 1 : 2);
     const disk = node.disk.copy(clock, this.#random, isPowerFailure);
-    this.#pending.set(node, { disk, clock, isPowerFailure, step, keptLogs: this.#oracle.keptLogsOf(node) });
+    this.#pending.set(node, { disk, clock, isPowerFailure, step, keptLogs: this.#wholeLogsOf(node) });
   }
 
   /** Must be called after each event, with the nodes on which something happened. Throws an Error at a violation. */
   check(touched: readonly SimulatedNode[]): void {
-    for (const node of touched) if (node.isBroker && this.#random.int(this.#eventsPerCopy) === 0) this.#copy(node);
+    for (const node of touched) {
+      if (node.isBroker && this.#random.int(this.#eventsPerCopy) === 0) this.#copy(node);
+      // A log that is copied anew gets other segments. Mixed with the former ones, they are rightly reported as damage.
+      for (const log of this.#backups.has(node) ? (node.server?.internals.logManager.logs() ?? []) : [])
+        if (log.isIncomplete || (log.logEndOffset === 0 && this.#backups.get(node)?.exists(log.directory)))
+          this.#backups.delete(node);
+    }
     for (const [node, pending] of this.#pending) this.#recover(node, pending);
     this.#pending.clear();
   }
@@ -68,10 +83,9 @@ export class RecoveryCheck {
     const { server, host } = node;
     if (server === undefined || node.clock.isDead || node.lastFailedLife === node.life) return;
     // The rest of the event may have deleted or truncated records, and the copy may have a part of that.
-    const expected = this.#oracle.keptLogsOf(node).flatMap((later): Expected | [] => {
+    const expected = this.#wholeLogsOf(node).flatMap((later): Expected | [] => {
       const earlier = keptLogs.find(({ committed }) => committed === later.committed);
-      const log = server.internals.logManager.get(later.topic, later.partition);
-      if (earlier === undefined || log === undefined || !later.committed.isWhole(log)) return [];
+      if (earlier === undefined) return [];
       const kept = {
         ...later,
         start: Math.max(earlier.start, later.start),
@@ -79,7 +93,7 @@ export class RecoveryCheck {
         syncedEnd: Math.min(earlier.syncedEnd, later.syncedEnd),
       };
       const promised = isPowerFailure ? afterPowerFailure(kept) : kept;
-      return promised.end > promised.start ? { ...promised, config: log.config, directory: log.directory } : [];
+      return promised.end > promised.start ? { ...later, ...promised } : [];
     });
     const isBetweenOperations = step === undefined && !isPowerFailure;
     const backup = this.#backups.get(node) ?? disk;

@@ -34,17 +34,10 @@ function timeIndexProblem(log: PartitionLog, batches: readonly Buffer[], sample:
   return largest >= timestamp ? undefined : `has ${timestamp}, but takes ${largest} for its largest timestamp`;
 }
 
-// Deleted records come back without their epochs when a start does not find the last log start offset.
-function epochProblem(
-  log: PartitionLog,
-  committed: CommittedPartition,
-  batches: readonly Buffer[],
-): string | undefined {
-  const deletedEnd = committed.isShortLived ? log.highWatermark : committed.deletableTo;
+function epochProblem(log: PartitionLog, batches: readonly Buffer[], deletedEnd: number): string | undefined {
   if (batches.length > 0 && deletedEnd <= log.logStartOffset && log.epochForOffset(log.logStartOffset) === undefined)
     return `has no leader epoch for its start ${log.logStartOffset}`;
   for (const bytes of batches) {
-    if (batch.lastOffset(bytes, 0) < deletedEnd) continue;
     const epoch = log.epochForOffset(batch.lastOffset(bytes, 0));
     if (epoch !== batch.partitionLeaderEpoch(bytes, 0))
       return `has the leader epoch ${epoch} for ${describeBatch(bytes)}`;
@@ -105,8 +98,11 @@ export function cleanerCheckpointProblem(log: PartitionLog, committed: Committed
 /** Checks the indexes, the leader epochs and the producer state of a log without damage. */
 export function sideFileProblem(log: PartitionLog, committed: CommittedPartition, random: Random): string | undefined {
   const batches = [...batchesOf(log, log.logStartOffset, log.logEndOffset)].map(([, bytes]) => bytes);
+  // Deleted records come back without their epochs and producers when a start does not find the last log start offset.
+  const deletedEnd = committed.isShortLived ? log.highWatermark : committed.deletableTo;
+  const kept = batches.filter((bytes) => batch.lastOffset(bytes, 0) >= deletedEnd);
   let problem =
-    epochProblem(log, committed, batches) ?? producerProblem(log, committed, batches) ?? committed.wrongOutcome(log);
+    epochProblem(log, kept, deletedEnd) ?? producerProblem(log, committed, kept) ?? committed.wrongOutcome(log);
   for (let i = 0; i < LOOKUP_COUNT; i++) {
     const sample = pick(random, batches);
     if (sample !== undefined) problem ??= offsetIndexProblem(log, sample) ?? timeIndexProblem(log, batches, sample);
