@@ -6,6 +6,7 @@ import { execScript, initScript } from '../../support/scripts.ts';
 const EXAMPLES: Record<RejectedForm, string> = {
   option: 'echo a | sort --random-sort',
   regex: 'echo a | grep "[[=a=]]"',
+  reference: 'echo a | grep -E "(=)?(.)\\1"',
   perl: 'echo a | grep -P "a++"',
   sed: 'echo a | sed "1R /dev/null"',
   awk: 'awk "BEGIN { print asort(a) }"',
@@ -76,6 +77,18 @@ test.each(['$(true)"$a"', '$a"$(true)"'])('an empty word is not dropped: %s', as
     calls: [],
     error: expect.stringContaining(messageOf('fields')),
   });
+});
+
+test.each(['(a)|b\\1', '((a)|b)\\2', '((a)|b)+\\2', '(a){0,1}\\1', '(a\\1)'])(
+  'the group of %s may be unset',
+  async (regex) => {
+    expect((await execScript(`echo b | grep -E '${regex}'`)).error).toContain(messageOf('reference'));
+  },
+);
+
+test('jq -C prints the colors of jq 1.8', async () => {
+  const { stdout } = await execScript(`echo '"a" [1]' | jq -Ccr .`);
+  expect(stdout).toBe('a\n\x1b[1;39m[\x1b[0m\x1b[0;39m1\x1b[0m\x1b[1;39m]\x1b[0m\n');
 });
 
 test('an init script calculates in 64 bits', async () => {

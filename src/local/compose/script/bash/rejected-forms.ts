@@ -8,6 +8,10 @@ const OUTSIDE = 'run that program outside, and pipe it into `ottla compose exec 
 export const REJECTED_FORMS = {
   option: ['an unknown or invalid option of a text tool', `use the options of POSIX, or ${OUTSIDE}`],
   regex: ['an invalid regular expression, or one with `[.x.]` or `[=x=]`', 'write it in the syntax of POSIX'],
+  reference: [
+    'a back-reference to a group that may not have matched, as in `(a)?\\1`',
+    'write one alternative for each case',
+  ],
   perl: ['`grep -P` with possessive, atomic, recursive or conditional parts', 'use `grep -E` or `sed -E`'],
   sed: ['a `sed` script that is invalid, or has `e`, `R` or `W`', 'use a `while read` loop'],
   awk: [

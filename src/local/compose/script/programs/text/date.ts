@@ -51,13 +51,20 @@ const withOffsets = (text: string): string =>
     .replace(/(?<=:\d\d(?:\.\d+)? )(?:gmt|utc)(?=[-+]\d\d:?\d\d$)/, '')
     .replace(/(?<=:\d\d(?:\.\d+)? )[a-z]{2,3}t(?=$| \d{4}$)/, (name) => (ZONES[name] ? `${ZONES[name]}00` : name));
 
+/** GNU's date knows more notations, but no other long words. */
+function unknownDate(text: string): never {
+  const known = new RegExp(`${MONTH}|${UNIT}|day|wednes|tomorrow|th$`, 'i');
+  const isInvalid = !/[(=]/.test(text) && text.match(/[a-z]{6,}/gi)?.some((word) => !known.test(word));
+  return isInvalid ? fail(`invalid date '${text}'`) : reject('date', text);
+}
+
 function parseDate(text: string, nowMs: number, zone: string | undefined): number {
   if (/^@-?\d{1,13}(?:\.\d{1,3}0*)?$/.test(text)) return Math.round(Number(text.slice(1)) * 1000);
   const given: Record<string, string | undefined> = {};
   const shift = { months: 0, days: 0, seconds: 0 };
   let isRelative = false;
   for (let rest = withOffsets(text.trim().toLowerCase()); rest !== ''; ) {
-    const match = ITEMS.map((item) => item.exec(rest)).find(Boolean) ?? reject('date', text);
+    const match = ITEMS.map((item) => item.exec(rest)).find(Boolean) ?? unknownDate(text);
     const { count, unit, ago, ...fields } = match.groups ?? {};
     rest = rest.slice(match[0].length).trimStart();
     for (const [name, value] of Object.entries(fields))

@@ -6,7 +6,9 @@ import { eachInput, type Io, readFile, type Tool } from './tool.ts';
 
 const FLAGS =
   'n,null-input R,raw-input s,slurp c,compact-output S,sort-keys a,ascii-output e,exit-status tab stream indent=';
-const OWN_OPTIONS = 'r,raw-output j,join-output f,from-file M,monochrome-output unbuffered args jsonargs V,version';
+const OWN_OPTIONS =
+  'r,raw-output j,join-output f,from-file C,color-output M,monochrome-output unbuffered args jsonargs V,version';
+const COLOR = /\p{Cc}\[[\d;]*m/gu;
 
 /** Takes the options with two values out of `args`. */
 function takeVariables(args: string[], io: Io, jq: Jq): string[] {
@@ -55,13 +57,16 @@ export const jqTool =
           ? `${name.length > 1 ? '--' : '-'}${name}`
           : [],
     );
+    // The package adds `-M` unless it finds that word, here as a directory of modules.
+    if (options.has('C') && !options.has('M')) flags.push('-C', '-L', '-M');
     const { stdout, stderr, exitCode } = jq.raw(input, ` ${start}${filter.trim() || '.'}`, [...flags, ...variables]);
     // The package trims the output, so `-r` and `-j` are applied here. Only a value's first and last line are not indented.
     const [isRaw, end] = [options.has('r', 'j') && !options.has('a'), options.has('j') ? '' : '\n'];
-    for (const line of stdout ? stdout.split('\n') : [])
-      io.print(
-        /^(?:\s|[[{]$)/.test(line) ? `${line}\n` : (isRaw && line.startsWith('"') ? JSON.parse(line) : line) + end,
-      );
+    for (const line of stdout ? stdout.split('\n') : []) {
+      const plain = line.replaceAll(COLOR, '');
+      const value = isRaw && plain.startsWith('"') ? JSON.parse(plain) : line;
+      io.print(/^(?:\s|[[{]$)/.test(plain) ? `${line}\n` : value + end);
+    }
     if (stderr) io.printError(`${stderr}\n`);
     return isComplete ? exitCode : 2;
   };

@@ -73,7 +73,7 @@ export const printf: Tool = (args, io) => {
   };
   const convert = (conversion: Conversion): string => {
     const { type } = conversion;
-    if (type === '%') return type;
+    if (type === '%') return conversion.width ? reject('format', '% with a width') : type;
     if (/^[diouxX]$/.test(type))
       return formatInteger(nextInteger(/[di]/.test(type) ? undefined : 2n ** 64n), conversion);
     if (/^[efg]$/i.test(type)) {

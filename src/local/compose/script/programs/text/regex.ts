@@ -44,6 +44,11 @@ const GNU_ESCAPES: Readonly<Record<string, string>> = {
 const PERL_ESCAPES: Readonly<Record<string, string>> = { h: '[ \\t]', A: '^', z: '$', Z: '$', K: '(?<start>)' };
 const TOKEN = /\[\^?\]?(?:\[:\w+:\]|[^\]])*\]|\\?\{\d*(?:,\d*)?\\?\}|\\x[\da-fA-F]{2}|\\?./gsu;
 const ESCAPING_TOKEN = /\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\{\d*(?:,\d*)?\}|\\x[\da-fA-F]{2}|\\[0-7]{3}|\\?./gsu;
+const PERL_TOKEN = new RegExp(
+  String.raw`\(\?([ims]*)(?:-([ims]*))?[:)]|\((?:\?(?:P?<\w+>|<?[=!]))?|\\[pP](?:\{\w+\}|\w)|\\k<\w+>|${ESCAPING_TOKEN.source}`,
+  'gsu',
+);
+const INLINE_CASE = /\(\?[-ms]*i/;
 
 const literal = (text: string): string =>
   text.replaceAll(/\W/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
@@ -68,10 +73,24 @@ function bracket(token: string, dialect: Dialect): string {
   const start = token.startsWith('[^') ? '[^' : '[';
   const members = token.slice(start.length, -1).replaceAll(parts, (part) => {
     if (part.startsWith('[:')) return CLASSES[part.slice(2, -2)] ?? reject('regex', part);
+    if (isPerl && part === '\\h') return ' \\t';
     if (part === '-' || (isPerl && /^\\[a-z\d]/i.test(part))) return part;
     return literal(/^\\./s.test(part) ? escaped(part, dialect) : part);
   });
   return `${start}${members}]`;
+}
+
+const casedLetters = (): string[] =>
+  Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code)).filter(
+    (each) => each.toLowerCase() !== each.toUpperCase(),
+  );
+
+/** Spells a character or class so that it ignores the case. Node 20 has no flag for a part of an expression. */
+function inBothCases(atom: string, letters: readonly string[]): string {
+  if (/^\\[1-9k]/.test(atom)) reject('perl', `(?i)${atom}`);
+  const [exact, loose] = ['u', 'iu'].map((flags) => attempt(() => new RegExp(`^${atom}$`, flags)));
+  const changed = letters.filter((letter) => exact?.test(letter) !== loose?.test(letter)).join('');
+  return changed === '' ? atom : atom.startsWith('[^') ? `(?:(?![${changed}])${atom})` : `(?:${atom}|[${changed}])`;
 }
 
 function fromPerl(pattern: string, dialect: Dialect): string {
@@ -79,12 +98,47 @@ function fromPerl(pattern: string, dialect: Dialect): string {
     /\\Q(.*?)(?:\\E|$)|\\x\{([\da-fA-F]{2})\}|\\./gs,
     (whole, quoted?: string, code?: string) => (code ? `\\x${code}` : (quoted?.replaceAll(/\W/gu, '\\$&') ?? whole)),
   );
-  return spelled.replaceAll(/(?<!\\)\(\?P(?=<\w+>)/g, '(?').replaceAll(ESCAPING_TOKEN, (token) => {
-    if (/^\[./s.test(token)) return bracket(token, dialect);
-    if (token.startsWith('\\'))
-      return PERL_ESCAPES[token.slice(1)] ?? (/^\\[^\W_]/.test(token) ? token : literal(token.slice(1)));
-    return /^[{}\]]$/.test(token) ? literal(token) : token;
+  const letters = INLINE_CASE.test(pattern) ? casedLetters() : [];
+  /** For each open group, whether it ignores the case. */
+  const modes = [dialect.ignoresCase === true];
+  return spelled.replaceAll(PERL_TOKEN, (token, on = '', off = '') => {
+    if (token.startsWith('(')) {
+      const ignoresCase = !off.includes('i') && (on.includes('i') || modes.at(-1) === true);
+      modes.splice(modes.length - Number(token.endsWith(')')), 1, ignoresCase);
+      // A line has no newline, so `s` and `m` change nothing.
+      return token.endsWith(')') ? '' : token.endsWith(':') ? '(?:' : token.replace('?P', '?');
+    }
+    if (token === ')') modes.pop();
+    if (/^\\[pP]/.test(token)) return token.replace(/(?<=^..)\w$/, '{$&}');
+    const atom = /^\[./s.test(token)
+      ? bracket(token, dialect)
+      : token.startsWith('\\')
+        ? (PERL_ESCAPES[token.slice(1)] ?? (/^\\[^\W_]/.test(token) ? token : literal(token.slice(1))))
+        : token.replace(/^[{}\]]$/, literal);
+    return modes.at(-1) && letters.length > 0 && /^(?:\p{L}|\[|\\[x\dk])/u.test(token)
+      ? inBothCases(atom, letters)
+      : atom;
   });
+}
+
+/** In JavaScript, a reference to a group that has not matched is empty. Elsewhere it fails. */
+function hasUnsafeReference(source: string): boolean {
+  const groups: { before: string[]; names: string[]; isSkippable: boolean }[] = [];
+  let [matched, count]: [string[], number] = [[], 0];
+  const tokens = /\\(?:([1-9])|k<(\w+)>|.)|\[(?:\\.|[^\]])*\]|\((?:\?<(\w+)>|\?<?.)?|\)(?:[*?]|\{0)?|\|/gs;
+  for (const [token, number, name, label] of source.matchAll(tokens)) {
+    const reference = number ?? name;
+    if (reference !== undefined && !matched.includes(reference)) return true;
+    if (token.startsWith('(')) {
+      const names = token === '(' || label ? [String(++count), label ?? ''] : [];
+      groups.push({ before: matched, names, isSkippable: token.endsWith('!') });
+    } else if (token === '|') matched = Object.assign(groups.at(-1) ?? { before: [] }, { isSkippable: true }).before;
+    else if (token.startsWith(')')) {
+      const { before = [], names = [], isSkippable } = groups.pop() ?? {};
+      matched = token === ')' ? [...(isSkippable ? before : matched), ...names] : before;
+    }
+  }
+  return false;
 }
 
 function fromPosix(pattern: string, dialect: Dialect): string {
@@ -101,6 +155,7 @@ function fromPosix(pattern: string, dialect: Dialect): string {
           : `\\${token}`
         : token,
     );
+  const isLenient = !isBasic && dialect.escapes === undefined;
   const output: string[] = [];
   const groups: number[] = [];
   /** Where the operand of a repetition begins in the output. */
@@ -111,22 +166,19 @@ function fromPosix(pattern: string, dialect: Dialect): string {
       output.push(`(?:${output.splice(operand).join('')})${token.replace('{,', '{0,')}`);
       continue;
     }
-    if ((isRepetition && !isBasic) || /^[[\\]$/.test(token) || (token === '{' && isBasic)) reject('regex', pattern);
-    const isOpen = (start: number): boolean =>
-      token ===
-      `\\${
-        output
-          .slice(0, start + 1)
-          .join('')
-          .match(/\((?!\?)/g)?.length
-      }`;
-    if (groups.some(isOpen)) reject('regex', pattern);
+    // Without an operand, grep ignores a repetition, and awk takes it as text.
+    if (isRepetition && isLenient) continue;
+    const isStray = isRepetition && !isBasic && (dialect.escapes === 'sed' || token.startsWith('{'));
+    if (isStray || /^[[\\]$/.test(token) || (token === '{' && isBasic)) reject('regex', pattern);
     const isAnchor =
       (token === '^' && (!isBasic || /^[(|]$/.test(tokens[i - 1] ?? '('))) ||
       (token === '$' && (!isBasic || /^[)|]$/.test(tokens[i + 1] ?? ')')));
     if (token === '(') groups.push(output.length);
-    operand = /^[(|]$/.test(token) || isAnchor ? undefined : token === ')' ? groups.pop() : output.length;
-    if (isAnchor || /^[().|]$/.test(token)) output.push(token);
+    const isOperator = isAnchor || /^[(.|]$/.test(token) || (token === ')' && (groups.length > 0 || !isLenient));
+    const isPosition = isAnchor || /^\\[<>bB`']$/.test(token);
+    operand = /^[(|]$/.test(token) || (isPosition && !isLenient) ? undefined : output.length;
+    if (token === ')') operand = groups.pop() ?? operand;
+    if (isOperator) output.push(token);
     else if (token.startsWith('[')) output.push(bracket(token, dialect));
     else if (!token.startsWith('\\')) output.push(literal(token));
     else if (dialect.escapes === 'sed' && /^\\(?:[do]\d|c)/.test(token + tokens[i + 1])) reject('regex', pattern);
@@ -148,10 +200,13 @@ export class Regex {
   constructor(pattern: string, dialect: Dialect) {
     const { syntax, extent } = dialect;
     const isPerl = syntax === 'perl';
-    const body = isPerl ? pattern.replace(/^(?:\(\*NO_JIT\))?(?:\(\?i\))?/, '') : pattern;
-    const source = syntax === 'fixed' ? literal(body) : (isPerl ? fromPerl : fromPosix)(body, dialect);
+    const body = isPerl ? pattern.replace(/^\(\*NO_JIT\)/, '').replace(/^\(\?i\)/, '') : pattern;
+    const ignoresCase = dialect.ignoresCase || (isPerl && pattern.endsWith(`(?i)${body}`));
+    const source =
+      syntax === 'fixed' ? literal(body) : (isPerl ? fromPerl : fromPosix)(body, { ...dialect, ignoresCase });
+    if (hasUnsafeReference(source)) reject('reference', pattern);
     const whole = extent === 'line' ? `^(?:${source})$` : extent ? `(?<!${WORD})(?:${source})(?!${WORD})` : source;
-    const flags = `${dialect.ignoresCase || (isPerl && pattern.includes('(?i)')) ? 'i' : ''}${dialect.isMultiline ? 'm' : 's'}${isPerl ? 'd' : ''}`;
+    const flags = `${ignoresCase && !(isPerl && INLINE_CASE.test(body)) ? 'i' : ''}${dialect.isMultiline ? 'm' : 's'}${isPerl ? 'd' : ''}`;
     // After a leading `.*` has failed, no later start can match. Trying each would take quadratic time.
     const search = /^\(*\(\?:\.\)\*/.test(whole) && !/\||\\\d/.test(pattern) && !dialect.isMultiline ? 'y' : 'g';
     this.#first = attempt(() => new RegExp(whole, `u${search}${flags}`)) ?? reject(isPerl ? 'perl' : 'regex', pattern);

@@ -77,14 +77,14 @@ export function parseSed(script: string, syntax: 'basic' | 'extended'): SedComma
     const from = address(/^(?:\$|\d+(?:~\d+)?)/);
     const to = from && take(/^ *, */) ? (address(/^(?:\$|[+~]?\d+)/) ?? invalid()) : undefined;
     const isNegated = take(/^[ \t]*(?:![ \t]*)?/)?.includes('!') === true;
-    const name = take(/^[{}=:abcdDFgGhHilnNpPqQrstTwxyz]/) ?? invalid();
+    const name = take(/^[{}=:abcdDFgGhHilnNpPqQrstTvwxyz]/) ?? invalid();
     if (from === '0' && typeof to !== 'object') fail('invalid usage of line address 0');
     if (to && /[qQ]/.test(name)) fail('command only uses one address');
     const command: SedCommand = { name, from, to, isNegated, text: '' };
     commands.push(command);
     if (name === '{') blocks.push(command);
     else if (name === '}') (blocks.pop() ?? invalid()).target = commands.length - 1;
-    else if (/[:btT]/.test(name)) command.text = take(/^[ \t]*[^\s;}]*/)?.trim() ?? '';
+    else if (/[:btTv]/.test(name)) command.text = take(/^[ \t]*[^\s;}]*/)?.trim() ?? '';
     else if (/[qQ]/.test(name)) command.text = take(/^ *\d*/) ?? '';
     else if (/[rw]/.test(name)) command.text = take(/^.+/)?.trimStart() ?? invalid();
     else if (/[aic]/.test(name)) {

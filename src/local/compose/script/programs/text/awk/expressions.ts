@@ -2,7 +2,7 @@
 import { Arguments, FUNCTIONS } from './functions.ts';
 import type { Machine } from './machine.ts';
 import { KEYWORD, type Tokens } from './tokens.ts';
-import { fatal, isTrue, numberOf, tableOf, unescaped, type Value, type Variable } from './values.ts';
+import { asScalar, fatal, isTrue, numberOf, tableOf, unescaped, type Value, type Variable } from './values.ts';
 
 export interface Expression {
   get(): Value;
@@ -226,7 +226,7 @@ export class Expressions {
       const number = (): number => Math.trunc(numberOf(index.get()));
       const place = (i = number()) =>
         accessor(
-          () => machine.field(i),
+          () => machine.field(i, true),
           (value) => machine.setField(i, value),
         );
       return { place, get: () => machine.field(number()) };
@@ -240,8 +240,7 @@ export class Expressions {
     if (FUNCTIONS.has(token)) return this.#call(token, this.#tokens.accept('(') ? this.enclosed(')') : []);
     const variable = this.variable(token);
     if (!this.#tokens.accept('[')) {
-      const place = (): Variable =>
-        variable().table ? fatal(`attempt to use array ${token} in a scalar context`) : variable();
+      const place = (): Variable => asScalar(variable(), token);
       return { variable, place, get: () => place().value };
     }
     // gawk's `match` would have stored these.
@@ -278,9 +277,12 @@ export class Expressions {
     const source = command ?? (this.#tokens.accept('<') && this.#primary());
     return {
       get() {
+        const place = target?.();
+        // Also at the end of the input, the target exists afterwards.
+        void place?.value;
         const record = source ? machine.readFrom(machine.text(source.get()), source === command) : machine.nextRecord();
         if (!record) return record === false ? -1 : 0;
-        if (target) target().value = record;
+        if (place) place.value = record;
         else machine.setField(0, record);
         return 1;
       },

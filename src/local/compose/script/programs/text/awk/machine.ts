@@ -95,8 +95,10 @@ export class Machine {
     return parts.map((part) => ({ text: part }));
   }
 
-  field(index: number): Value {
+  /** @param isTarget true for the target of `sub` or `+=`, which gawk adds to the fields even if it stays unchanged */
+  field(index: number, isTarget = false): Value {
     if (index < 0) fatal(`attempt to access field ${index}`);
+    while (isTarget && this.#split().length < index) this.#split().push('');
     if (index !== 0) return this.#split()[index - 1] ?? '';
     if (this.#joiner !== undefined)
       this.#record = this.#split()

@@ -15,6 +15,8 @@ export type Table = Map<string, Value>;
 export interface Variable {
   value?: Value;
   table?: Table;
+  /** True after a use as a scalar, also without a value. */
+  isScalar?: boolean;
   /** The caller's variable, which becomes an array if this parameter does. */
   readonly argument?: Variable;
 }
@@ -24,9 +26,15 @@ const NUMBER = /^\s*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?\s*/i;
 export const fatal = (message: string): never => fail(`fatal: ${message}`, 2);
 
 export function tableOf(variable: Variable): Table {
-  if (variable.value !== undefined) fatal('attempt to use a scalar as an array');
+  if (variable.value !== undefined || variable.isScalar) fatal('attempt to use a scalar as an array');
   variable.table ??= variable.argument ? tableOf(variable.argument) : new Map();
   return variable.table;
+}
+
+export function asScalar(variable: Variable, name: string): Variable {
+  if (variable.table) fatal(`attempt to use array ${name} in a scalar context`);
+  for (let each: Variable | undefined = variable; each && !each.table; each = each.argument) each.isScalar = true;
+  return variable;
 }
 
 export function numberOf(value: Value): number {
