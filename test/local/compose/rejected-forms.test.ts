@@ -17,12 +17,10 @@ const EXAMPLES: Record<RejectedForm, string> = {
   arithmetic: 'y=$((1 / 0))',
   integer: 'declare -i n=2**60',
   braces: 'a=1; echo $a{b,c}',
-  lists: 'set -- a b; printf %s "$@$@"',
   replacement: `a=b; echo \${a/b/[&]}`,
   bytes: 'echo aé | sed "s/x*/-/g"',
-  fields: 'a=; printf %s $a"$a"',
   declaration: 'declare a=1 b=($(echo c))',
-  count: 'echo éab | IFS=: read -rn 2 a',
+  redirection: 'cat $((i++)) <<< $((i++))',
   input: 'seq 3 | { head -1; cat; }',
   syntax: `sh -c 'echo "$(echo "$(echo ")")")"'`,
   limit: 'seq 1000001',
@@ -57,25 +55,17 @@ test.each([
 });
 
 test.each([
-  'seq 3 | { cat; read a; }',
   'seq 3 | { a=$(sed 1q); sort; }',
-  'seq 3 | { (read a); read b; }',
-  'seq 3 | (sh -c "read a"; xargs)',
   'seq 3 | { eval "grep -q 1"; rev; }',
-  'seq 3 | sh -c "wc -l; wc -l"',
+  'seq 3 | (sh -c "awk {exit}"; read a)',
   'f() { head -1; tail -1; }; seq 3 | f',
-  'seq 3 >/tmp/a; while read a; do cat; done </tmp/a',
-])('no command gets what another has read: %s', async (script) => {
+  '{ head -1; cat; } < <(seq 3)',
+  'seq 3 >/tmp/a; { read a; tac; } </tmp/a',
+  'seq 3 >/tmp/a; { wc -c; cat; } </tmp/a',
+])('no command gets what an early end has left: %s', async (script) => {
   expect(await execScript(`${script}; ${DELETE}`)).toMatchObject({
     calls: [],
     error: expect.stringContaining(messageOf('input')),
-  });
-});
-
-test.each(['$(true)"$a"', '$a"$(true)"'])('an empty word is not dropped: %s', async (word) => {
-  expect(await execScript(`a=; kafka-topics ${word}`)).toMatchObject({
-    calls: [],
-    error: expect.stringContaining(messageOf('fields')),
   });
 });
 
@@ -85,6 +75,10 @@ test.each(['(a)|b\\1', '((a)|b)\\2', '((a)|b)+\\2', '(a){0,1}\\1', '(a\\1)'])(
     expect((await execScript(`echo b | grep -E '${regex}'`)).error).toContain(messageOf('reference'));
   },
 );
+
+test.each(['mapfile -u 3 a', 'mapfile a <&3', 'printf %5%'])('%s is rejected', async (script) => {
+  expect((await execScript(`exec 3< <(seq 3); ${script}`)).error).toContain('does not support');
+});
 
 test('jq -C prints the colors of jq 1.8', async () => {
   const { stdout } = await execScript(`echo '"a" [1]' | jq -Ccr .`);

@@ -34,8 +34,8 @@ export interface Call {
   readonly routes: Routes;
   /** The buffered input; empty when the route is `stdin`. */
   readonly stdin: Buffer;
-  /** The ID of bash/shared-input.ts, which is empty when no other command has this input, and the size of `stdin`. */
-  readonly input: { readonly id: string; readonly size: number };
+  /** The ID of bash/shared-input.ts, which is empty when no other command has this input, and `stdin` as Latin-1. */
+  readonly input: { readonly id: string; readonly text: string; isTaken?: boolean };
   /** For a Kafka tool: the files of its own redirections, which bypass the interpreter's buffers. */
   readonly streams?: FileStreams;
   /** Runs a script in a new shell. `argv` starts with `$0`. */
@@ -55,7 +55,7 @@ export function withInput(call: Call, stdin: Buffer): Call {
   return {
     ...call,
     stdin,
-    input: { id: '', size: stdin.length },
+    input: { id: '', text: stdin.toString('latin1') },
     routes: { ...call.routes, stdin: 'pipe' },
     original: undefined,
   };

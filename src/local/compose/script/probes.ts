@@ -1,9 +1,10 @@
 /** Answers the probes that bash/rewriter.ts puts into a script. */
-import { isAscii, isUtf8 } from 'node:buffer';
+import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { sleep } from '../../../common/base/clock.ts';
 import type { Interpreter } from './bash/interpreter.ts';
 import { reject } from './bash/rejected-forms.ts';
+import { extentOf, optionOf } from './bash/shared-input.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from './call.ts';
 import { ScriptError } from './host.ts';
 import { FUNCTION_LIBRARY } from './image.ts';
@@ -32,23 +33,12 @@ function unsetValue(call: Call, run: ScriptRun, isUsed = true): string {
   return isUsed ? gaps.add(`$${name}`, kind) : gaps.mention(`$${name}`, kind);
 }
 
-const optionOf = (args: readonly string[], option: string): string | undefined =>
-  new RegExp(`(?:^|\0)-[rse]*${option}\0?([^\0]*)`).exec(args.join('\0'))?.[1];
-
-/** The `read -n` of just-bash counts bytes, where bash counts characters. */
-function checkCount([builtin, ...args]: readonly string[], input: Buffer): void {
-  const start = input.subarray(0, Number(optionOf(args, '[nN]') ?? 0));
-  const isShorter =
-    start.length === input.length || (optionOf(args, 'n') && start.includes(optionOf(args, 'd') ?? '\n'));
-  if (builtin === 'read' && optionOf(args, 'u') === undefined && !isShorter && !isAscii(start))
-    reject('count', args.join(' '));
-}
-
 /** After `read`, no field of an unknown line is empty. just-bash also leaves the fields undecoded. */
-function afterRead({ variables, args: [code, , ...args] }: Call, { host }: ScriptRun): Result {
+function afterRead({ variables, args: [code, builtin, ...args] }: Call, { host }: ScriptRun): Result {
   const names = args.filter(
     (name, i) => /^[A-Za-z_]/.test(name) && variables.has(name) && !/^-\w*[dp]$/.test(args[i - 1] ?? ''),
   );
+  if (builtin === 'read' && names.length === 0 && optionOf(args, 'a') === undefined) names.push('REPLY');
   const placeholder = host.gaps.addFrom(names.map((name) => variables.get(name)).join());
   for (const name of names) {
     const value = variables.get(name) || (placeholder ?? '');
@@ -86,6 +76,8 @@ export class Probes {
   readonly #interpreter: Interpreter;
   #count = 0;
   #hasInput = false;
+  /** The input of the next `read` or `mapfile`, as Latin-1. */
+  #taken = '';
   /** How many placeholders had been used at the start of each condition. */
   readonly #conditionStarts = new Map<string, number>();
 
@@ -155,12 +147,10 @@ export class Probes {
       case 'buffered':
         return print(call.stdin);
       case 'input':
-        return print(await this.#inputOf(call.args));
-      case 'count':
-        checkCount(call.args, call.stdin);
-        return SUCCESS;
+        return this.#takeInput(call);
+      case 'taken':
+        return print(Buffer.from(this.#taken, 'latin1'));
       case 'read':
-        run.inputs.afterRead(call);
         return afterRead(call, run);
       case 'eval':
         return this.#load(call, call.args.join(' '));
@@ -189,19 +179,35 @@ export class Probes {
     return this.#run.guess(id, usual, missing.size === 0);
   }
 
-  /** What `read` or `mapfile` takes from the script's own stdin. */
-  async #inputOf([builtin, ...args]: readonly string[]): Promise<Buffer | string> {
-    const { host } = this.#run;
-    if (args.some((arg) => /^-\w*u/.test(arg))) return '';
-    const prompt = args.find((_, i) => /^-\w*p$/.test(args[i - 1] ?? ''));
-    if (prompt && host.isTerminal) await host.write('stderr', Buffer.from(prompt));
-    const input = await (builtin === 'read'
-      ? this.#run.inputUpTo(optionOf(args, 'd'), Number(optionOf(args, 'n')))
-      : this.#run.restOfInput());
-    checkCount([builtin ?? '', ...args], input);
-    if (input.length === 0 && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
-    this.#hasInput = true;
-    return input;
+  /** Comes before `read` or `mapfile`. Succeeds when the builtin would take the right input by itself. */
+  async #takeInput(call: Call): Promise<Result> {
+    const { args, routes, input, variables } = call;
+    const { host, inputs } = this.#run;
+    const isRead = args[0] === 'read';
+    if (!isRead && optionOf(args, '[uC]') !== undefined) reject('option', args.join(' '));
+    if (Number(optionOf(args, 'u') ?? 0) !== 0 || (isRead && optionOf(args, 't') === '0')) return SUCCESS;
+    let count: number | undefined;
+    if (routes.stdin === 'stdin') {
+      const prompt = optionOf(args, 'p');
+      if (prompt && host.isTerminal) await host.write('stderr', Buffer.from(prompt));
+      ({ count, taken: this.#taken } = await this.#run.inputFor(args));
+      if (this.#taken === '' && !this.#hasInput) host.gaps.add('the input of read', 'assumed');
+      this.#hasInput = true;
+    } else {
+      const rest = inputs.unread(call, args[0]);
+      const extent = extentOf(args, rest);
+      inputs.leave(call, rest.length - extent.size);
+      if (rest.length === input.text.length && optionOf(args, '[nN]') === undefined) return SUCCESS;
+      [count, this.#taken] = [extent.count, rest.slice(0, extent.size)];
+    }
+    const option = ['N', 'n'].find((name) => isRead && /^\d+$/.test(optionOf(args, name) ?? ''));
+    variables.set('__ottla_limit', option ? `-${option}${count}` : '');
+    // Without an ID, only just-bash keeps the position.
+    variables.set('__ottla_consumed', String(input.id === '' ? this.#taken.length : 0));
+    // With `-N`, just-bash keeps the backslashes.
+    if (option === 'N' && optionOf(args, 'r') === undefined)
+      this.#taken = this.#taken.replaceAll(/\\(?:\n|(.))/gs, '$1');
+    return answer(false);
   }
 
   async #load(call: Call, text: string, argv: readonly string[] = []): Promise<Result> {

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { decodeText, TextError } from '../../../common/base/text/decode.ts';
 import { fileError } from '../container/container-files.ts';
 import type { FileAccess } from './bash/file-adapter.ts';
-import { SharedInputs } from './bash/shared-input.ts';
+import { extentOf, optionOf, SharedInputs } from './bash/shared-input.ts';
 import { type Call, isBuffered, type Result } from './call.ts';
 import type { ScriptHost } from './host.ts';
 import { IMAGE_VARIABLE } from './image.ts';
@@ -29,8 +29,8 @@ export class ScriptRun implements FileAccess {
   touched: { hasRead?: boolean; placeholder?: string | undefined; unknownPath?: string } = {};
   startDirectory = '/';
   readonly #ownHost: RegExp;
-  /** What `read` has left of the script's own stdin. */
-  #unread: Buffer = Buffer.alloc(0);
+  /** What `read` has left of the script's own stdin, as Latin-1. */
+  #unread = '';
 
   constructor(host: ScriptHost, dispatch: Program) {
     this.host = host;
@@ -92,27 +92,23 @@ export class ScriptRun implements FileAccess {
   }
 
   async input(call: Call): Promise<Buffer> {
-    if (call.routes.stdin === 'stdin') return this.restOfInput();
-    this.inputs.take(call);
-    return call.stdin;
-  }
-
-  async restOfInput(): Promise<Buffer> {
+    if (call.routes.stdin !== 'stdin') return this.inputs.take(call);
     const unread = this.#unread;
-    this.#unread = Buffer.alloc(0);
-    return Buffer.concat([unread, await this.host.read('all')]);
+    this.#unread = '';
+    return Buffer.concat([Buffer.from(unread, 'latin1'), await this.host.read('all')]);
   }
 
-  /** Reads the script's own stdin as far as `read -d DELIMITER -n COUNT` does. */
-  async inputUpTo(delimiter = '\n', count = 0): Promise<Buffer> {
-    const end = delimiter.charAt(0) || '\0';
-    const input = this.#unread.includes(end)
-      ? this.#unread
-      : Buffer.concat([this.#unread, await this.host.read(end === '\n' ? 'line' : 'all')]);
-    const maxLength = count ? Buffer.byteLength(String(input).slice(0, count)) : input.length;
-    const length = Math.min(input.indexOf(end) + 1 || input.length, maxLength);
-    this.#unread = input.subarray(length);
-    return input.subarray(0, length);
+  /** Takes what `read` or `mapfile` consumes of the script's own stdin. */
+  async inputFor(args: readonly string[]): Promise<{ taken: string; count?: number }> {
+    const isLinewise = optionOf(args, 'd') === undefined && (args[0] === 'read' || Number(optionOf(args, 'n')) > 0);
+    for (;;) {
+      const text = this.#unread;
+      const { size, ...extent } = extentOf(args, text);
+      const isEnough = size < text.length || extentOf(args, `${text}.`).size === size;
+      const more = isEnough ? '' : (await this.host.read(isLinewise ? 'line' : 'all')).toString('latin1');
+      this.#unread = more ? text + more : text.slice(size);
+      if (!more) return { ...extent, taken: text.slice(0, size) };
+    }
   }
 
   read(path: string): Buffer {

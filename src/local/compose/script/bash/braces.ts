@@ -1,6 +1,6 @@
 /** Expands `{a,b}` and `{1..9}` in the tree. just-bash cuts long ranges short, and loses the quotes of the word. */
 import { MAX_ROUNDS, rejection } from './rejected-forms.ts';
-import { literal, type Node, nodesIn, outputOf, type Part, type Redirection, type Word, word } from './tree.ts';
+import { literal, outputOf, type Part, type Redirection, type Word, word } from './tree.ts';
 
 type Range = Extract<Extract<Part, { type: 'BraceExpansion' }>['items'][number], { type: 'Range' }>;
 
@@ -34,21 +34,11 @@ function expanded(parts: readonly Part[]): Part[][] | undefined {
   return words;
 }
 
-/** The parser also splits a list at `\,`. */
-const isCutAtEscape = (node: Node): boolean =>
-  node.type === 'BraceExpansion' &&
-  node.items.some(
-    (item) =>
-      item.type === 'Word' &&
-      item.word.parts.slice(-1).some((part) => part.type === 'Literal' && part.value.endsWith('\\')),
-  );
-
 /** @param source the script's text, because the tree does not tell `$a{b,c}` from `${a}{b,c}` */
 export function withoutBraces(words: readonly Word[], source: string): Word[] {
   return words.flatMap((each) => {
     const unexpanded = each.parts.map((part) => (part.type === 'Literal' ? part.value : '_')).join('');
-    if (/^\w+=[^{]*\{[^}]*(?:,|\.\.)[^}]*\}/.test(unexpanded) || nodesIn(each).some(isCutAtEscape))
-      return word(outputOf(rejection('braces', unexpanded)));
+    if (/^\w+=[^{]*\{[^}]*(?:,|\.\.)[^}]*\}/.test(unexpanded)) return word(outputOf(rejection('braces', unexpanded)));
     const before = each.parts.filter((_, i) => each.parts[i + 1]?.type === 'BraceExpansion');
     if (before.length === 0 && each.parts[0]?.type !== 'BraceExpansion') return each;
     const bare = before

@@ -17,13 +17,12 @@ import { comparison } from './comparisons.ts';
 import { disguiseDeclarations } from './declared-arrays.ts';
 import { disguiseArithmetic, restoreArithmetic } from './double-parentheses.ts';
 import { FILE_VARIABLE, HOOK, PRIVATE_PREFIX, withoutOwnTraces } from './prelude.ts';
-import { respelled } from './quotes.ts';
+import { disguiseText, respelled } from './quotes.ts';
 import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
 import { asSubstituted, routesIn, routeVariables } from './routes.ts';
-import { INPUT_VARIABLE } from './shared-input.ts';
+import { INPUT_VARIABLE, inputIdIn } from './shared-input.ts';
 import type { Script } from './tree.ts';
-import { checkEdges } from './words.ts';
 
 export type InterpreterFiles = IFileSystem;
 
@@ -60,6 +59,8 @@ async function decodeItems(
   [code, array = '', ...words]: readonly string[],
   context: ResolvedCommandContext,
 ): Promise<Result> {
+  // A former value without an index would stay.
+  context.env.delete(array);
   for (const [i, item] of words.slice(words.length / 2).entries()) {
     const bytes = Buffer.from(item, 'latin1');
     if (/[\x80-\xff]/.test(item) && isUtf8(bytes) && bytes.toString('latin1') === item)
@@ -68,7 +69,7 @@ async function decodeItems(
   return { code: Number(code) };
 }
 
-const disguised = (script: string): string => disguiseArithmetic(disguiseDeclarations(script));
+const disguised = (script: string): string => disguiseArithmetic(disguiseDeclarations(disguiseText(script)));
 
 /** just-bash rejects at some of its limits, and when a redirection cannot write. */
 async function resultOf(running: Promise<ExecResult>): Promise<Result> {
@@ -110,8 +111,12 @@ export class Interpreter {
       const isProbe = name === HOOK && args[0] !== 'run';
       const words = name === HOOK ? args.slice(isProbe ? 0 : 1) : [name, ...args];
       const call = this.#callOf(words, context);
-      if (isProbe && call.name === 'items') return execResultOf(await decodeItems(call.args, context));
-      return execResultOf(isProbe ? await this.#answer(call, probe) : asSubstituted(await run(call), call.variables));
+      const result = isProbe
+        ? await this.#answer(call, context, probe)
+        : asSubstituted(await run(call), call.variables);
+      // A descriptor, as in `cat <&3`, advances by this. After `exec < FILE`, bash/shared-input.ts keeps the position.
+      const isConsumed = call.input.isTaken && call.input.id.includes('&');
+      return { ...execResultOf(result), internalStdinConsumed: isConsumed ? call.input.text.length : 0 };
     };
     this.#bash = new Bash({
       fs: files,
@@ -159,16 +164,15 @@ export class Interpreter {
   }
 
   /** Answers the probes that need nothing of the container. */
-  async #answer(call: Call, probe: InterpreterOptions['probe']): Promise<Result> {
+  async #answer(call: Call, context: ResolvedCommandContext, probe: InterpreterOptions['probe']): Promise<Result> {
+    if (call.name === 'decode') return decodeItems(call.args, context);
     if (call.name === 'compare')
       return comparison(call.args) ?? call.shell(call, `builtin ${call.args.map(shellQuote).join(' ')}`, []);
-    if (call.name !== 'calculate' && call.name !== 'edges') return probe(call);
-    const placeholder = call.name === 'calculate' ? placeholderIn(call.args.join()) : undefined;
+    if (call.name === 'items' || call.name === 'fields') return this.rewriter.fields.answer(call);
+    if (call.name !== 'calculate') return probe(call);
+    const placeholder = placeholderIn(call.args.join());
     if (placeholder) await probe(withCommand(call, ['placeholder', call.args.join()]));
-    const result =
-      call.name === 'edges'
-        ? checkEdges(call.args, call.variables.get('IFS'))
-        : this.rewriter.calculations.answer(call, placeholder);
+    const result = this.rewriter.calculations.answer(call, placeholder);
     return typeof result === 'string' ? probe(withCommand(call, ['unsupported', result])) : result;
   }
 
@@ -188,6 +192,9 @@ export class Interpreter {
   #callOf([name = '', ...args]: readonly string[], context: ResolvedCommandContext): Call {
     const { cwd, env: variables, exportedEnv = {}, origCommand, exec } = context;
     const routes = routesIn(variables);
+    const id = inputIdIn(variables);
+    // At the end of a descriptor, just-bash passes the outer input.
+    const isAtEnd = context.fileDescriptors?.get(Number(id.split('&')[1])) === '';
     const shell: Call['shell'] = async (call, script, [file = 'bash', ...argv]) => {
       if (exec === undefined) throw new Error('just-bash cannot start a shell');
       const names = Object.keys(call.env).filter((each) => /^[A-Za-z_]\w*$/.test(each));
@@ -211,7 +218,7 @@ export class Interpreter {
       variables,
       routes,
       shell,
-      input: { id: variables.get(INPUT_VARIABLE) ?? '', size: String(context.stdin).length },
+      input: { id, text: isAtEnd ? '' : String(context.stdin) },
       env: Object.fromEntries(Object.entries(exportedEnv).filter(([each]) => !each.startsWith(PRIVATE_PREFIX))),
       get stdin() {
         return Buffer.from(routes.stdin === 'null' ? '' : String(context.stdin), 'latin1');

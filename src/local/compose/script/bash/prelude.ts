@@ -28,10 +28,11 @@ __ottla_run() {
 }
 __ottla_redirected() { \${__ottla_none-} "$@" || return; }
 __ottla_read() {
-  if [ "\${__ottla_stdin-}" = stdin ]; then \${__ottla_none-} "$@" < <(${HOOK_PATH} input "$@") && :
+  if ${HOOK_PATH} input "$@"; then \${__ottla_none-} "$@" && :
   else
-    case "$*" in *-[nN]* | *-[rse][nN]* | *-[rse][rse][nN]*) ${HOOK_PATH} count "$@" ;; esac
-    \${__ottla_none-} "$@" && :
+    read -rN "$__ottla_consumed" __ottla_consumed || :
+    case $__ottla_limit in ?*) set -- "$@" "$__ottla_limit" ;; esac
+    { \${__ottla_none-} "$@" < <(${HOOK_PATH} taken); } </dev/null && :
   fi
   ${HOOK_PATH} read "$?" "$@" || return
 }
@@ -60,5 +61,5 @@ export function withoutOwnTraces(stderr: string): string {
   return stderr
     .replaceAll(`+ ${HOOK_PATH} run `, '+ ')
     .replaceAll(/^(\++ )__ottla_stream .*? -- /gm, '$1')
-    .replaceAll(/^\++ (?:\S*__ottla|declare -F -- |test \S+ -v ).*\n/gm, '');
+    .replaceAll(/^\++ (?:\S*__ottla|read -rN \d+ __ottla|declare -F -- |test \S+ -v ).*\n/gm, '');
 }

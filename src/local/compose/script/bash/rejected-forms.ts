@@ -31,33 +31,25 @@ export const REJECTED_FORMS = {
   arithmetic: ['an error in `$((…))`, such as a division by 0', 'check the operands first; they must be integers'],
   integer: ['a value above 2^53 in a variable of `declare -i`', 'leave out `-i`, and assign `$((…))`'],
   braces: [
-    'a list in braces right after `$NAME`, in an argument `NAME=…`, or with `\\,`',
+    'a list in braces right after `$NAME`, or in an argument `NAME=…`',
     `write \`\${NAME}{a,b}\`, or quote the braces`,
   ],
-  lists: [
-    `two lists in one quoted word, a changed list beside other text, or \`"\${list[@]^^}"\``,
-    'use a `for` loop, or join the list with `[*]`',
-  ],
-  fields: [
-    'a partly unquoted word that is empty, or has blanks where its parts meet',
-    'quote the whole word, or put a space between its parts',
-  ],
-  replacement: [
-    `\`&\` or the pattern \`*\` on an empty value in \`\${NAME/pattern/text}\``,
-    'quote the `&`, or use `sed`',
-  ],
+  replacement: [`an unquoted \`&\` in \`\${NAME/pattern/text}\``, 'quote the `&`, or use `sed`'],
   bytes: [
     '`s///g` that inserts text between all characters of text that is not ASCII',
     'write a pattern that cannot be empty',
   ],
   declaration: ['an array after another variable in one declaration', 'declare each array by itself'],
-  count: ['`read -n` that ends within a line that is not ASCII', `read the line, and cut it with \`\${line:0:3}\``],
+  redirection: [
+    'assignments such as `$((i++))` both in the arguments and in a redirection of one program',
+    'assign before the command',
+  ],
   input: [
-    'a second reader of one pipe or `<`, as in `| { head -1; cat; }`',
+    'a second reader after a program that may stop early, as in `| { head -1; cat; }`',
     'take the first lines with `read`, or give each command its own input',
   ],
   syntax: [
-    'a quote in a comment or here-document inside `$(…)`, or other nesting that its parser misreads',
+    'a quote in a here-document inside `$(…)`, or other nesting that its parser misreads',
     'move the inner commands into a function',
   ],
   limit: ['a script beyond its limits', OUTSIDE],

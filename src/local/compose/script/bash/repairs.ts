@@ -24,7 +24,7 @@ import {
   textOf,
   word,
 } from './tree.ts';
-import { repairWords, withJoinedLists, withReplacementCheck } from './words.ts';
+import { repairReplacement, repairWords, withJoinedLists } from './words.ts';
 
 const ALL_ARGUMENTS = quoted({ type: 'ParameterExpansion', parameter: '@', operation: null });
 const DECLARES = /^(?:declare|export|local|readonly|typeset)$/;
@@ -132,10 +132,13 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
   switch (node.type) {
     case 'SimpleCommand':
       // The arguments of these are assignments, which are not split.
-      if (DECLARES.test(nameOf(node) ?? '')) node.args = withoutBraces(node.args, context.source);
+      if (DECLARES.test(nameOf(node) ?? ''))
+        node.args = withoutBraces(node.args, context.source).map((arg) =>
+          /^\w+\+?=/.test(textOf(arg.parts[0]) ?? '') ? withJoinedLists(arg) : arg,
+        );
       // Only the effects of these count, and just-bash may skip an unquoted `${a:=b}`.
       else if (nameOf(node) === ':') node.args = node.args.map(({ parts }) => quoted(...parts));
-      else node.args = repairWords(node.args, context.source, nameOf(node) === 'echo');
+      else node.args = repairWords(node.args, context.source);
       return withOwnComparison(node.assignments.length > 0 ? withOldValues(node) : node);
     case 'For':
       return { ...node, words: repairWords(node.words ?? [ALL_ARGUMENTS], context.source) };
@@ -143,7 +146,7 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
       return {
         ...node,
         value: node.value && withJoinedLists(node.value),
-        array: node.array && repairWords(node.array, context.source),
+        array: node.array && repairWords(node.array, context.source, true),
       };
     case 'Case':
     case 'CondBinary':
@@ -177,12 +180,7 @@ export function repair(node: Node, context: RepairContext): Node | Node[] {
         const start = literal(`${node.parameter}: ${textOf(word(...given)) === '' ? 'parameter null or not set' : ''}`);
         return { ...node, operation: { ...node.operation, word: word(...start.parts, ...given) } };
       }
-      // `${a[@]+"${a[@]}"}` would become one word.
-      const [only, ...others] = node.operation?.type === 'UseAlternative' ? node.operation.word.parts : [];
-      const isSame =
-        only?.type === 'DoubleQuoted' &&
-        only.parts.every((part) => 'parameter' in part && part.parameter === node.parameter);
-      return isSame && others.length === 0 && node.parameter.endsWith('[@]') ? only : withReplacementCheck(node);
+      return repairReplacement(node);
     }
     default:
       return node;

@@ -6,6 +6,7 @@ import { Calculations } from './calculations.ts';
 import { valuesIn, withConditionProbes } from './condition-probes.ts';
 import { restoreDeclaration } from './declared-arrays.ts';
 import { HOOK_PATH, LOADED, PLAIN_BUILTINS, PRELUDE, WITH_EXIT_TRAP } from './prelude.ts';
+import { repairRedirections } from './redirections.ts';
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
 import { isProducer, withoutSampleData } from './sample-data.ts';
@@ -28,9 +29,11 @@ import {
   type Template,
   textOf,
   type Word,
+  word,
 } from './tree.ts';
 import { isPlainScript, unusedValuesIn } from './unused-values.ts';
 import { withValueProbes } from './value-probes.ts';
+import { Fields } from './words.ts';
 
 /** True for `while true` without a way out. */
 function isEndless(loop: Node): boolean {
@@ -42,10 +45,20 @@ function isEndless(loop: Node): boolean {
   );
 }
 
+/** The `mapfile` of just-bash ignores `-td,`. */
+function asSeparateOptions(arg: Word): Word[] {
+  const [first, ...rest] = arg.parts;
+  const [, flag, option, value = ''] = /^-(t?)([dnsOuC])(.*)/s.exec(textOf(first) ?? '') ?? [];
+  if (option === undefined) return [arg];
+  const options = [...(flag + option)].map((each) => literal(`-${each}`));
+  return value || textOf(word(...rest)) !== '' ? [...options, word(...literal(value).parts, ...rest)] : options;
+}
+
 export class Rewriter {
   /** True when a script so far expands a variable. */
   usesVariables = false;
   readonly calculations: Calculations;
+  readonly fields = new Fields();
   /** In `exec`, only the host name is unknown without being a gap already, so other scripts save these probes. */
   #probesConditions: boolean;
   readonly #isInit: boolean;
@@ -110,8 +123,9 @@ export class Rewriter {
   }
 
   #linked(statements: Statement[]): Statement[] {
-    return mapTree({ statements }, (node) => (nameOf(node) === LOADED ? this.#loaded : this.calculations.linked(node)))
-      .statements;
+    return mapTree({ statements }, (node) =>
+      nameOf(node) === LOADED ? this.#loaded : this.fields.linked(this.calculations.linked(node)),
+    ).statements;
   }
 
   #rewritten(tree: Script, routes?: Routes): Script {
@@ -127,7 +141,8 @@ export class Rewriter {
     }
     const isTextTool = (name: string): boolean => this.#textTools.has(name) && !this.#functions.has(name);
     const skipsRecords = this.#isInit && nodes.some(isProducer);
-    const calculated = this.calculations.rewrite(skipsRecords ? mapTree(tree, withoutSampleData) : tree);
+    const redirected = mapTree(tree, (node) => repairRedirections(node, this.#functions));
+    const calculated = this.calculations.rewrite(skipsRecords ? mapTree(redirected, withoutSampleData) : redirected);
     // Both branches of a streamed call share their words, so that an optional variable is optional in each.
     const script = this.#isInit ? calculated : withStreamedFiles(calculated, this.#template);
     const unused = unusedValuesIn(script, routes === undefined && isPlainScript(tree));
@@ -225,7 +240,12 @@ export class Rewriter {
         // A function would not advance the descriptor.
         const { target } = node.redirections.find(({ operator }) => operator === '<&') ?? {};
         if (target?.type !== 'Word' || textOf(target) === '0')
-          return this.#withDecodedItems(through('__ottla_read', words));
+          return this.#withDecodedItems(
+            through(
+              '__ottla_read',
+              name === 'read' ? words.filter((each) => textOf(each) !== '--') : words.flatMap(asSeparateOptions),
+            ),
+          );
         return { ...through('__ottla_read', [node.name, literal('-u'), target, ...node.args]), redirections: [] };
       }
       case 'exit':
@@ -249,7 +269,7 @@ export class Rewriter {
     const array = (/^read(?: \S*)*? -\w*a (\w+)/.exec(line) ??
       /^(?:mapfile|readarray) (?:.* )?([A-Za-z_]\w*)$/s.exec(line))?.[1];
     const check = `if READ; then __ottla_code=0; else __ottla_code=$?; fi
-      ${HOOK_PATH} items $__ottla_code ${array} "\${!${array}[@]}" "\${${array}[@]}"`;
+      ${HOOK_PATH} decode $__ottla_code ${array} "\${!${array}[@]}" "\${${array}[@]}"`;
     return array ? group(this.#template(check, { READ: [statement(node)] })) : node;
   }
 

@@ -1,111 +1,139 @@
-/** Makes each word expand to the fields that it has in bash, or rejects it. */
-import type { Result } from '../call.ts';
+/**
+ * Makes each word expand to the fields that it has in bash. just-bash gets that right only for a word of one kind. Any other
+ * expands to one text, with marks that say how each part was quoted. A probe splits that text.
+ */
+import type { Call, Result } from '../call.ts';
 import { withoutBraces } from './braces.ts';
 import { HOOK_PATH } from './prelude.ts';
-import { describeForm, rejection } from './rejected-forms.ts';
+import { rejection } from './rejected-forms.ts';
 import {
+  assignment,
+  type Command,
   command,
-  literal,
+  group,
   type Node,
   nameOf,
   nodesIn,
   outputOf,
   type Part,
   quoted,
-  type SimpleCommand,
   statement,
   textOf,
-  variable,
   type Word,
   word,
 } from './tree.ts';
 
-const inQuotes = ({ parts }: Word): Part[] => parts.flatMap((part) => (part.type === 'DoubleQuoted' ? part.parts : []));
+type Expansion = Extract<Part, { type: 'ParameterExpansion' }>;
 
-const quotedLists = (node: Word) =>
-  inQuotes(node)
-    .filter((part) => part.type === 'ParameterExpansion')
-    .filter(({ parameter, operation }) =>
-      operation?.type === 'ArrayKeys' ? !operation.star : /@\]?$/.test(parameter) && operation?.type !== 'Length',
-    );
+/** Unicode reserves these for a program's internal use. After `QUOTED`, there is a field even if it stays empty. */
+const [QUOTED, IN_QUOTES, UNQUOTED, SPLIT, NEXT_FIELD, DROPPED] = [
+  '\ufde8',
+  '\ufde9',
+  '\ufdea',
+  '\ufdeb',
+  '\ufdec',
+  '\ufded',
+];
+const TEXT = '__ottla_word';
 
-const isChanged = (part: Part): boolean =>
+const text = (value: string): Part => ({ type: 'Literal', value });
+const expansion = (parameter: string, operation: Expansion['operation'] = null): Part => ({
+  type: 'ParameterExpansion',
+  parameter,
+  operation,
+});
+/** As the last argument of a probe, this keeps `$_`. */
+const LAST_WORD = quoted(expansion('_'));
+const isQuoted = ({ type }: Part): boolean => /Quoted|Escaped/.test(type);
+const isSplit = ({ type }: Part): boolean => /Parameter|Command/.test(type);
+const isStar = ({ parameter, operation }: Expansion): boolean =>
+  operation && 'star' in operation ? operation.star : /\*\]?$/.test(parameter);
+/** True for an operation that just-bash applies to the joined items of a list. */
+const joins = ({ operation }: Expansion): boolean =>
+  operation?.type === 'CaseModification' || (operation?.type === 'Transform' && /[QEULu]/.test(operation.operator));
+
+function isList({ parameter, operation }: Expansion): boolean {
+  // The probe would lose an assignment or an error.
+  if (operation?.type === 'Indirection') return !/Assign|Error/.test(operation.innerOp?.type ?? '');
+  return operation?.type !== 'Length' && ('star' in (operation ?? {}) || /[@*]\]?$/.test(parameter));
+}
+
+/** The word of `${a:-word}` or `${a:+word}`. */
+const operandOf = (part: Part): Word | undefined =>
   part.type === 'ParameterExpansion' &&
-  /[@*]\]?$/.test(part.parameter) &&
-  !/^(?:Length|Default|UseAlt|$)/.test(part.operation?.type ?? '');
+  (part.operation?.type === 'DefaultValue' || part.operation?.type === 'UseAlternative')
+    ? part.operation.word
+    : undefined;
+
+function withOperand(part: Expansion, change: (parts: Part[]) => Part[]): Expansion {
+  const { operation } = part;
+  if (operation?.type !== 'DefaultValue' && operation?.type !== 'UseAlternative') return part;
+  return { ...part, operation: { ...operation, word: word(...change(operation.word.parts)) } };
+}
+
+/** Calls the probe `items`. */
+function itemsOf(part: Expansion, ...how: [mark: string, separator: string]): Part {
+  const { operation } = part;
+  const parameter = part.parameter.replace(/\*(?=\]?$)/, '@');
+  const call = (list: Part): Command =>
+    command(HOOK_PATH, 'items', ...how.map((each) => quoted(text(each))), quoted(list), LAST_WORD);
+  if (!joins(part))
+    return outputOf(
+      call(expansion(parameter, operation && 'star' in operation ? { ...operation, star: false } : operation)),
+    );
+  const array = [quoted(expansion('__ottla_item', operation))];
+  const assignments = [{ ...assignment('__ottla_items', word()), value: null, append: true, array }];
+  const loop: Command = {
+    type: 'For',
+    variable: '__ottla_item',
+    words: [quoted(expansion(parameter))],
+    body: [statement({ ...command(':'), name: null, assignments })],
+    redirections: [],
+  };
+  return outputOf(group([loop, call(expansion('__ottla_items[@]'))].map(statement)));
+}
 
 /** In an assignment or a here-document, just-bash would apply the pattern of `${list[@]%a}` to the joined items. */
 export const withJoinedLists = ({ parts }: { parts: Part[] }): Word =>
   word(
     ...parts.map((part): Part => {
       if (part.type === 'DoubleQuoted') return { ...part, parts: withJoinedLists(part).parts };
-      const hasPattern = part.type === 'ParameterExpansion' && part.operation?.type.startsWith('Pattern');
-      return hasPattern && isChanged(part) ? outputOf(command('echo', quoted(part))) : part;
+      return part.type === 'ParameterExpansion' &&
+        isList(part) &&
+        (joins(part) || part.operation?.type.startsWith('Pattern'))
+        ? itemsOf(part, '', isStar(part) ? '' : ' ')
+        : part;
     }),
   );
 
-/** True for a word in which just-bash would join the items of a list, such as `"-${!a[@]}"` or `"$@-$@"`. */
-function joinsList(node: Word): boolean {
-  const lists = quotedLists(node);
-  const isAlone = node.parts.length === 1 && inQuotes(node).length === 1;
-  return (
-    lists.length > 1 ||
-    lists.some(({ operation }) => operation !== null && (!isAlone || operation.type === 'CaseModification')) ||
-    (node.parts.filter((part) => !isProbe(part)).length > 1 && node.parts.some(isChanged))
-  );
-}
+/** True for `"$@"` and the like, which may have no field. */
+const mayVanish = (part: Part): boolean => part.type === 'ParameterExpansion' && isList(part) && !isStar(part);
 
-/** bash splits the whole value of `${a:=b "$c"}`, and just-bash not the quoted part. */
-const assignsMixedValue = (part: Part): boolean =>
-  part.type === 'ParameterExpansion' &&
-  part.operation?.type === 'AssignDefault' &&
-  part.operation.word.parts.length > 1 &&
-  part.operation.word.parts.some(({ type }) => type.endsWith('Quoted'));
+const markedQuotes = (parts: readonly Part[]): Part[] => [
+  text(parts.some(mayVanish) ? IN_QUOTES : QUOTED),
+  ...marked(parts, IN_QUOTES),
+];
 
-/** In `${a:="b c"}`, the quotes do not keep bash from splitting the value. */
-function withSplitDefault(part: Part): Part {
-  if (part.type !== 'ParameterExpansion' || part.operation?.type !== 'AssignDefault') return part;
-  const parts = part.operation.word.parts.flatMap((each) =>
-    each.type === 'DoubleQuoted' ? each.parts : each.type === 'SingleQuoted' ? literal(each.value).parts : each,
-  );
-  return { ...part, operation: { ...part.operation, word: word(...parts) } };
-}
-
-const runsCommand = (node: Part): boolean =>
-  nodesIn(node).some(
-    (each) => each.type === 'SimpleCommand' && (nameOf(each) !== HOOK_PATH || textOf(each.args[0]) === 'run'),
-  );
-
-/** just-bash drops `$a"$b"` when it is empty. The check expands the word again, but for its commands. */
-function withEmptyCheck(node: Word): Word {
-  const parts = node.parts.flatMap((part) => (part.type === 'DoubleQuoted' ? part.parts : part));
-  const mayBeDropped =
-    node.parts.some(({ type }) => type.endsWith('Quoted')) &&
-    node.parts.some(
-      (part) => part.type === 'ParameterExpansion' || (part.type === 'CommandSubstitution' && runsCommand(part)),
-    ) &&
-    !parts.some((part) => textOf(part)) &&
-    quotedLists(node).length === 0;
-  if (!mayBeDropped) return node;
-  const last = parts.findLast(runsCommand);
-  if (last === undefined) return word(rejectedIfEmpty(node, rejection('fields', '$a"$b"')), ...node.parts);
-  if (last.type !== 'CommandSubstitution' || nodesIn(node).some((each) => textOf(each) === 'calculate')) return node;
-  const others = quoted(...parts.filter((part) => !runsCommand(part)));
-  const checked = (part: Part): Part => {
-    if (part.type === 'DoubleQuoted') return { ...part, parts: part.parts.map(checked) };
-    return part === last ? outputOf(command(HOOK_PATH, 'edges', 'empty', quoted(part), others)) : part;
-  };
-  return word(...node.parts.map(checked));
-}
-
-function rejectedIfEmpty(operand: Word, rejecting: SimpleCommand): Part {
-  const expression = { type: 'CondUnary', operator: '-z', operand } as const;
-  const condition = [statement({ type: 'ConditionalCommand', expression, redirections: [] })];
-  return outputOf({
-    type: 'If',
-    clauses: [{ condition, body: [statement(rejecting)] }],
-    elseBody: null,
-    redirections: [],
+/** @param mark for the text among the parts */
+function marked(parts: readonly Part[], mark: string): Part[] {
+  const isInQuotes = mark === IN_QUOTES;
+  const valueMark = isInQuotes ? mark : SPLIT;
+  return parts.flatMap((part): Part[] => {
+    if (part.type === 'DoubleQuoted') return quoted(...markedQuotes(part.parts)).parts;
+    const isPlain = part.type === 'Glob' || (part.type === 'Literal' && !part.value.includes('\\'));
+    if (part.type !== 'ParameterExpansion') return [text(isSplit(part) ? valueMark : isPlain ? mark : QUOTED), part];
+    const own = withOperand(part, (operand) => (isInQuotes ? markedQuotes(operand) : marked(operand, SPLIT)));
+    if (!isList(own) || own.operation?.type === 'UseAlternative') return [text(valueMark), own];
+    const items = (list: Expansion): Part =>
+      isInQuotes && !isStar(list) ? itemsOf(list, QUOTED, NEXT_FIELD) : itemsOf(list, valueMark, '');
+    if (!own.operation || !('checkEmpty' in own.operation)) return [items(own)];
+    // Of `${@:-word}`, only the word or the error counts. The items follow, if there are any.
+    const operation = {
+      ...own.operation,
+      type: 'UseAlternative',
+      word: word(items({ ...own, operation: null })),
+    } as const;
+    return [text(DROPPED), own, { ...own, operation }];
   });
 }
 
@@ -115,95 +143,155 @@ const isProbe = (part: Part): boolean =>
       nameOf(part.body.statements[0]?.pipelines[0]?.commands[0]) === HOOK_PATH
     : part.type === 'ParameterExpansion' && part.parameter === '#';
 
-/** just-bash does not split `a$b` at a blank that begins `$b`, nor `$a$b` at one that ends `$a`. A probe checks these values. */
-function withEdgeChecks(node: Word): Word {
-  const own = node.parts.filter((part) => !isProbe(part) || nodesIn(part).some((each) => textOf(each) === 'empty'));
-  const isSplit = (part: Part | undefined): boolean =>
-    /^(?:ParameterExpansion|CommandSubstitution)$/.test(part?.type ?? '');
-  const checked = (part: Part): Part => {
-    const i = own.indexOf(part);
-    const edges = `${i > 0 ? 'start' : ''}${isSplit(own[i + 1]) ? 'end' : ''}`;
-    if (i < 0 || own.length < 2 || !isSplit(part)) return part;
-    if (part.type === 'ParameterExpansion') {
-      const { parameter, operation } = part;
-      const texts =
-        operation && 'word' in operation
-          ? (operation.word?.parts ?? []).filter(({ type }) => type.endsWith('Quoted'))
-          : [];
-      if (operation?.type === 'AssignDefault' && texts.some((each) => textOf(each)?.includes(' ')))
-        return outputOf(rejection('fields', parameter));
-      // These would lose their effect, their quotes or their items in the probe.
-      if (
-        /^(?:AssignDefault|ErrorIfUnset)$/.test(operation?.type ?? '') ||
-        texts.length > 0 ||
-        !/^\w+(?:\[\w+\])?$/.test(parameter)
-      )
-        return part;
-    }
-    return edges ? outputOf(command(HOOK_PATH, 'edges', literal(edges), quoted(part))) : part;
-  };
-  return word(...node.parts.map(checked));
-}
+const nestedIn = (parts: readonly Part[]): Part[] =>
+  parts.flatMap((part) => [part, ...nestedIn((part.type === 'DoubleQuoted' ? part : operandOf(part))?.parts ?? [])]);
 
-/** Answers the probe `edges`. A text describes a rejected form. */
-export function checkEdges([edges = '', value = '', others]: readonly string[], separators = ' \t\n'): Result | string {
-  if (edges === 'empty') return value || others ? { code: 0, stdout: value } : describeForm('fields', '$(a)"$b"');
-  const ends = [
-    /start|blank/.test(edges) && value.at(0),
-    (edges.includes('end') || value.endsWith('\n')) && value.at(-1),
-  ];
-  if (edges === 'blank' && separators === ' \t\n')
-    return { code: 0, stdout: /^[ \t\n]+[^ \t\n]/.test(value) ? ' ' : '' };
-  const isBlank = ends.some((end) => end && /\s/.test(end) && separators.includes(end));
-  return isBlank
-    ? describeForm('fields', 'as in a$b, where $b begins with a blank')
-    : { code: 0, stdout: edges === 'blank' ? '' : value };
-}
-
-/** Since bash 5.2, `&` stands for the match. just-bash also finds no `*` in an empty value. */
-export function withReplacementCheck(node: Extract<Node, { type: 'ParameterExpansion' }>): Part[] {
-  const { operation } = node;
-  if (operation?.type !== 'PatternReplacement') return [node];
-  const [only, ...others] = operation.pattern.parts;
-  const matchesAll =
-    others.length === 0 && (only?.type === 'Glob' ? only.pattern : only?.type === 'Literal' && only.value) === '*';
-  const rejecting = rejection('replacement', node.parameter);
-  if (
-    operation.replacement?.parts.some((part) =>
-      part.type === 'Glob' ? part.pattern.includes('&') : part.type === 'Literal' && part.value.includes('&'),
-    )
-  )
-    return [outputOf(rejecting)];
-  return matchesAll && /^\w+$/.test(node.parameter)
-    ? [rejectedIfEmpty(quoted(variable(node.parameter)), rejecting), node]
-    : [node];
-}
-
-/** `echo a$b` prints a blank where one begins `$b`, and joins the other fields anyway. */
-function withLeadingBlank(node: Word): Word | undefined {
-  const own = node.parts.filter((part) => !isProbe(part));
-  const last = node.parts.at(-1);
-  if (last?.type !== 'ParameterExpansion' || !/^\w+$/.test(last.parameter) || own.length !== 2 || !textOf(own[0]))
-    return undefined;
-  if (last.operation !== null && !(last.operation.type === 'DefaultValue' && last.operation.word.parts.every(isProbe)))
-    return undefined;
-  const blank = outputOf(command(HOOK_PATH, 'edges', 'blank', quoted(variable(last.parameter))));
-  return word(...node.parts.slice(0, -1), ...quoted(blank).parts, last);
-}
-
-/** @param isJoined true when the command joins its words anyway */
-export function repairWords(words: readonly Word[], source: string, isJoined = false): Word[] {
-  // A probe would change it.
-  const usesStatus = words.some((each) =>
-    [...each.parts, ...inQuotes(each)].some((part) => 'parameter' in part && part.parameter === '?'),
+/** True for a word that needs no marks. */
+function isOfOneKind({ parts }: Word): boolean {
+  const nested = nestedIn(parts);
+  const expansions = nested.filter((part) => part.type === 'ParameterExpansion');
+  const [only] = expansions;
+  if (nested.length === 2 && nested[0]?.type === 'DoubleQuoted' && only && isList(only))
+    return !only.operation || !(joins(only) || isStar(only) || 'checkEmpty' in only.operation);
+  const own = parts.filter((part) => !isProbe(part));
+  const hasQuotes = nested.some(isQuoted) || expansions.some(({ operation }) => operation?.type === 'AssignDefault');
+  return !(
+    (hasQuotes && parts.some(isSplit)) ||
+    (own.length > 1 && own.some(isSplit)) ||
+    parts.some(({ type }) => type === 'Glob') ||
+    expansions.some((part) => mayVanish(part) || (isList(part) && (part.operation || parts.includes(part))))
   );
-  return withoutBraces(words, source).map((each) => {
-    if (!isJoined && joinsList(each)) return word(outputOf(rejection('lists', '[@]')));
-    if (each.parts.some(assignsMixedValue)) return word(outputOf(rejection('fields', ':=')));
-    const checked =
-      usesStatus || each.parts.length < 2
-        ? each
-        : ((isJoined ? withLeadingBlank(each) : undefined) ?? withEdgeChecks(withEmptyCheck(each)));
-    return word(...checked.parts.map(withSplitDefault));
-  });
+}
+
+/** Assigns the marked text in this shell, so that the word keeps its effects, and calls the probe. Expands to nothing. */
+function splitByProbe({ parts }: Word, keepsStatus: boolean): Word {
+  const zero = { type: 'ArithNumber', value: 0 } as const;
+  // just-bash stores the value as it is.
+  const value = Object.assign({ ...zero }, { value: '' });
+  const expression = { type: 'ArithAssignment', operator: '=', variable: TEXT, value } as const;
+  const length = { type: 'ArithmeticExpression', expression } as const;
+  const assigned = expansion(TEXT, { type: 'AssignDefault', checkEmpty: true, word: word(...marked(parts, UNQUOTED)) });
+  return word(
+    expansion('#', { type: 'Substring', offset: length, length: { ...length, expression: zero } }),
+    expansion(TEXT, {
+      type: 'PatternReplacement',
+      pattern: word(),
+      replacement: word(assigned),
+      all: false,
+      anchor: null,
+    }),
+    outputOf(command(HOOK_PATH, 'fields', keepsStatus ? word(expansion('?')) : '0', LAST_WORD)),
+  );
+}
+
+/** @param isAssigned true for the items of an array, whose assignment has the status of its last command substitution */
+export function repairWords(words: readonly Word[], source: string, isAssigned = false): Word[] {
+  const keepsStatus =
+    !isAssigned ||
+    nestedIn(words.flatMap(({ parts }) => parts)).some((part) =>
+      part.type === 'ParameterExpansion' ? part.parameter === '?' : isSplit(part) && !isProbe(part),
+    );
+  const hasKey = ({ parts: [first, ...rest] }: Word): boolean =>
+    isAssigned && first?.type === 'Glob' && rest.some((part) => /^\]?\+?=|\]\+?=/.test(textOf(part) ?? ''));
+  return withoutBraces(words, source).map((each) =>
+    isOfOneKind(each) || hasKey(each) ? each : splitByProbe(each, keepsStatus),
+  );
+}
+
+/** Escapes the quoted characters of a field that has a wildcard, and leaves it to just-bash to match the files. */
+function wordOf(field: readonly (readonly [mark: string, value: string])[], dropsUnmatched: boolean): Word {
+  const isPlain = (mark: string): boolean => mark === UNQUOTED || mark === SPLIT;
+  if (!field.some(([mark, value]) => isPlain(mark) && /[*?[(]/.test(value)))
+    return word({ type: 'SingleQuoted', value: field.map(([, value]) => value).join('') });
+  const parts = field.flatMap(([mark, value]) =>
+    isPlain(mark) ? text(value) : Array.from(value, (each): Part => ({ type: 'Escaped', value: each })),
+  );
+  return word(...parts, ...(dropsUnmatched ? [{ type: 'Glob', pattern: '' } as const] : []));
+}
+
+/** The field splitting of POSIX. */
+function fieldsOf(markedText: string, separators: string): [mark: string, value: string][][] {
+  const fields: [string, string][][] = [];
+  let field: [string, string][] = [];
+  /** True when blanks have ended the last field, so that a separator after them belongs to them. */
+  let isAfterBlank = false;
+  const add = (mark: string, value: string): void => {
+    if (value === '' && mark !== QUOTED) return;
+    field.push([mark, value]);
+    isAfterBlank = false;
+  };
+  const end = (isBlank: boolean): void => {
+    if (field.length > 0 || !(isBlank || isAfterBlank)) fields.push(field);
+    isAfterBlank = isBlank && (isAfterBlank || field.length > 0);
+    field = [];
+  };
+  const separator = new RegExp(
+    `([${Array.from(separators, (each) => `\\u{${each.codePointAt(0)?.toString(16)}}`).join('')}])`,
+    'u',
+  );
+  for (const [, mark = '', value = ''] of markedText.matchAll(/([\ufde8-\ufdec])([^\ufde8-\ufded]*)/g)) {
+    if (mark === NEXT_FIELD) end(true);
+    const pieces = mark === SPLIT || mark === UNQUOTED ? value.split(mark === SPLIT ? separator : /\\(.)/s) : [value];
+    for (const [i, piece] of pieces.entries())
+      if (i % 2 === 0) add(mark, piece);
+      else if (mark === SPLIT) end(/[ \t\n]/.test(piece));
+      else add(QUOTED, piece);
+  }
+  end(true);
+  return fields;
+}
+
+export class Fields {
+  #words: Word[] = [];
+
+  /** Answers the probes `items` and `fields`. */
+  answer({ name, args: [first = '', given, ...items], variables }: Call): Result {
+    const separators = variables.get('IFS') ?? ' \t\n';
+    if (name === 'items') {
+      const separator = given || ([...separators][0] ?? (first === SPLIT ? NEXT_FIELD : ''));
+      const joined = items
+        .slice(0, -1)
+        .map((item) => first + item)
+        .join(separator === NEXT_FIELD ? separator : first + separator);
+      // The last mark keeps the newlines before it.
+      return { code: Number(variables.get('?') ?? 0), stdout: joined + (first && IN_QUOTES) };
+    }
+    const dropsUnmatched = variables.get('BASHOPTS')?.includes('nullglob') === true;
+    this.#words = fieldsOf(variables.get(TEXT) ?? '', separators).map((field) => wordOf(field, dropsUnmatched));
+    return { code: Number(first) };
+  }
+
+  /** just-bash expands one word of a list after the other. So the list can go on with the fields that a probe has just found. */
+  linked(node: Node): Node {
+    const words = 'args' in node ? node.args : 'words' in node ? node.words : 'append' in node ? node.array : null;
+    const isSplitByProbe = ({ parts: [, second] }: Word) =>
+      second?.type === 'ParameterExpansion' && second.parameter === TEXT;
+    if (!words?.some(isSplitByProbe)) return node;
+    const take = (): Word[] => this.#words.splice(0);
+    Object.defineProperty(words, Symbol.iterator, {
+      *value() {
+        for (const each of words.values()) {
+          yield each;
+          yield* take();
+        }
+      },
+    });
+    return node;
+  }
+}
+
+/** Since bash 5.2, `&` stands for the match. With `//`, just-bash finds no `*` in an empty value. */
+export function repairReplacement(node: Expansion): Part {
+  const { operation } = node;
+  if (operation?.type !== 'PatternReplacement') return node;
+  const plainTextOf = ({ parts }: Word): string =>
+    parts.map((part) => (part.type === 'Glob' ? part.pattern : part.type === 'Literal' ? part.value : '_')).join('');
+  if (plainTextOf(operation.replacement ?? word()).includes('&'))
+    return outputOf(rejection('replacement', node.parameter));
+  const isAll = /^\*+$/.test(plainTextOf(operation.pattern));
+  const own = isAll ? { ...node, operation: { ...operation, all: false } } : node;
+  // Nothing matches in an unset variable.
+  return (isAll || operation.anchor) && !isList(node)
+    ? expansion(node.parameter, { type: 'UseAlternative', checkEmpty: false, word: word(own) })
+    : own;
 }

@@ -72,10 +72,10 @@ export const dispatch: Program = (call, run) => {
     return run.unknown(call, run.host.gaps.placeholder(call.name), 127);
   }
   if (tool !== undefined) {
-    if (tool.endsWith('console-producer') && !call.streams?.stdin) run.inputs.take(call);
+    const stdin = tool.endsWith('console-producer') && !call.streams?.stdin ? run.inputs.take(call) : call.stdin;
     run.waits.onTool([tool, ...call.args]);
     return run.host.runTool(
-      withCommand(call, [tool, ...call.args.map((arg) => run.withOwnAddress(arg))]),
+      withCommand({ ...call, stdin }, [tool, ...call.args.map((arg) => run.withOwnAddress(arg))]),
       run.deadline,
     );
   }

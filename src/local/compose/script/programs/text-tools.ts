@@ -37,7 +37,7 @@ async function runOwn(tool: Tool, call: Call, run: ScriptRun): Promise<Result> {
   const [option, variable = '', ...args] = call.args;
   if (call.name === 'printf' && option === '-v') {
     const result = await runOwn(tool, { ...call, args }, run);
-    const text = String(result.stdout);
+    const [text = ''] = String(result.stdout).split('\0');
     await call.original?.([option, variable, '%s', placeholderIn(text) ? text : (placeholderIn(args.join()) ?? text)]);
     return { ...result, stdout: '' };
   }
@@ -93,7 +93,8 @@ export const textTool: Program = async (call, run) => {
   const hasInput = readsStdin(call, touched.hasRead === true);
   // The run without input has shown that it needs some.
   if (hasInput && routes.stdin === 'stdin' && !result.stderr) return inShell(withInput(call, await run.input(call)));
-  if (hasInput && !result.stderr) run.inputs.take(call);
+  const rest = hasInput && !result.stderr ? run.inputs.take(call) : undefined;
+  if (rest && rest.length < call.stdin.length) return inShell(withInput(call, rest));
   const placeholder =
     touched.placeholder ?? gaps.addFrom(call.args.join()) ?? (hasInput ? gaps.addFrom(call.stdin) : undefined);
   if (placeholder !== undefined) {

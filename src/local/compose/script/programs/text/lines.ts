@@ -77,8 +77,9 @@ export const wc: Tool = (args, io) => {
   let [size, minWidth] = [0, 1];
   const isComplete = eachInput(operands, io, (text, name) => {
     rows.push({ counts: counters.map(([, count]) => count(text)), name });
-    if (name === '-' && !io.isInputFile) minWidth = 7;
-    else size += Buffer.byteLength(text);
+    if (name !== '-') size += Buffer.byteLength(text);
+    else if (io.inputFileSize === undefined) minWidth = 7;
+    else size += io.inputFileSize;
   });
   const total = counters.map(([name], i) =>
     rows.reduce((sum, { counts: { [i]: count = 0 } }) => (name === 'L' ? Math.max(sum, count) : sum + count), 0),

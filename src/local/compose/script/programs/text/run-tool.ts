@@ -58,6 +58,7 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
   const unknownInput = (): string | undefined => touched.placeholder ?? placeholderIn(call.args.join());
   const results: unknown[] = [];
   let [step, stdout, stderr, hasReadInput] = [0, '', '', false];
+  let input: Buffer | undefined;
   const once = <T>(effect: () => T | Promise<T>): T => {
     if (step === results.length) {
       const result = effect();
@@ -74,15 +75,15 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
     if (hasReadInput) return '';
     hasReadInput = true;
     if (routes.stdin === 'stdin') return run.input(call).then(textOf);
-    run.inputs.take(call);
-    return textOf(call.stdin);
+    input = run.inputs.take(call);
+    return textOf(input);
   };
   const readFile = (path: string): Promise<string | undefined> => call.readFile(path).then(textOf, () => undefined);
   const io: Io = {
     name,
     env,
     nowMs: Math.floor(clock.nowMs()),
-    isInputFile: routes.stdin === 'file',
+    inputFileSize: run.inputs.fileSize(call),
     print(text) {
       stdout += text;
       if (stdout.length > MAX_BUFFER_BYTES) reject('limit', `64 MiB from ${name}`);
@@ -123,8 +124,11 @@ export async function runTool(tool: Tool, call: Call, run: ScriptRun): Promise<R
   for (;;) {
     [step, stdout, stderr] = [0, '', ''];
     try {
-      return { code: withLimits(name, () => tool(call.args, io)), stdout: encode(stdout), stderr };
+      const result = { code: withLimits(name, () => tool(call.args, io)), stdout: encode(stdout), stderr };
+      if (input) run.inputs.after(call, input, result);
+      return result;
     } catch (error) {
+      if (input && !(error instanceof Pending)) run.inputs.leave(call, Number.NaN);
       if (error instanceof ToolError)
         return { code: error.exitCode, stdout: encode(stdout), stderr: `${stderr}${name}: ${error.message}\n` };
       if (!(error instanceof Pending)) throw error;

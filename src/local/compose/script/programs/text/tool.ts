@@ -6,8 +6,8 @@ export interface Io {
   readonly name: string;
   readonly env: Variables;
   readonly nowMs: number;
-  /** True when stdin is redirected from a file. */
-  readonly isInputFile: boolean;
+  /** The size of the regular file from which stdin is redirected. */
+  readonly inputFileSize: number | undefined;
   print(text: string): void;
   printError(text: string): void;
   /** The placeholder for a value that ottla lacks. A script may print it, but no Kafka tool gets it. */
