@@ -80,6 +80,10 @@ test.each(['mapfile -u 3 a', 'mapfile a <&3', 'printf %5%'])('%s is rejected', a
   expect((await execScript(`exec 3< <(seq 3); ${script}`)).error).toContain('does not support');
 });
 
+test('gsub does not insert text into a character', async () => {
+  expect((await execScript(`echo aé | awk '{ gsub(/x*/, "-") } 1'`)).error).toContain(messageOf('bytes'));
+});
+
 test('jq -C prints the colors of jq 1.8', async () => {
   const { stdout } = await execScript(`echo '"a" [1]' | jq -Ccr .`);
   expect(stdout).toBe('a\n\x1b[1;39m[\x1b[0m\x1b[0;39m1\x1b[0m\x1b[1;39m]\x1b[0m\n');

@@ -36,7 +36,7 @@ export const REJECTED_FORMS = {
   ],
   replacement: [`an unquoted \`&\` in \`\${NAME/pattern/text}\``, 'quote the `&`, or use `sed`'],
   bytes: [
-    '`s///g` that inserts text between all characters of text that is not ASCII',
+    '`s///g` or `gsub` that inserts text between all characters of text that is not ASCII',
     'write a pattern that cannot be empty',
   ],
   declaration: ['an array after another variable in one declaration', 'declare each array by itself'],

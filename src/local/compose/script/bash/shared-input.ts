@@ -31,11 +31,13 @@ export const INPUT_VARIABLE = '__ottla_input';
 const REPLACED = '__ottla_replaced';
 
 export function inputIdIn(variables: ReadonlyMap<string, string>): string {
-  const pairs = Array.from(variables.get(REPLACED)?.matchAll(/(\S+)=(\S+)/g) ?? []);
-  const resolved = (id: string): string => {
-    const next = pairs.findLast(([, old]) => old === id)?.[2];
-    return next === undefined ? id : resolved(next);
-  };
+  const newIds = new Map(
+    variables
+      .get(REPLACED)
+      ?.split(' ')
+      .map((pair) => pair.split('=') as [string, string]),
+  );
+  const resolved = (id: string): string => (id && newIds.has(id) ? resolved(newIds.get(id) ?? '') : id);
   return resolved(variables.get(INPUT_VARIABLE) ?? '');
 }
 

@@ -137,11 +137,18 @@ function marked(parts: readonly Part[], mark: string): Part[] {
   });
 }
 
-const isProbe = (part: Part): boolean =>
-  part.type === 'CommandSubstitution'
-    ? nodesIn(part).every((each) => each.line === undefined) ||
-      nameOf(part.body.statements[0]?.pipelines[0]?.commands[0]) === HOOK_PATH
-    : part.type === 'ParameterExpansion' && part.parameter === '#';
+/** The name of the probe that a part calls. That of `${a%:}` is inside an `if` without a line. */
+function probeOf(part: Part): string {
+  const first = part.type === 'CommandSubstitution' ? part.body.statements[0]?.pipelines[0]?.commands[0] : undefined;
+  if (first?.type === 'If' && nodesIn(first).every(({ line }) => line === undefined)) return 'unset';
+  return (first?.type === 'SimpleCommand' && nameOf(first) === HOOK_PATH && textOf(first.args[0])) || '';
+}
+
+const printsNoValue = (part: Part): boolean => /^(?:placeholder|optional|unset)$/.test(probeOf(part));
+const mayHaveBlanks = (part: Part): boolean =>
+  part.type === 'ParameterExpansion'
+    ? part.parameter !== '#'
+    : isSplit(part) && !printsNoValue(part) && probeOf(part) !== 'calculate';
 
 const nestedIn = (parts: readonly Part[]): Part[] =>
   parts.flatMap((part) => [part, ...nestedIn((part.type === 'DoubleQuoted' ? part : operandOf(part))?.parts ?? [])]);
@@ -153,11 +160,11 @@ function isOfOneKind({ parts }: Word): boolean {
   const [only] = expansions;
   if (nested.length === 2 && nested[0]?.type === 'DoubleQuoted' && only && isList(only))
     return !only.operation || !(joins(only) || isStar(only) || 'checkEmpty' in only.operation);
-  const own = parts.filter((part) => !isProbe(part));
+  const own = parts.filter((part) => !printsNoValue(part));
   const hasQuotes = nested.some(isQuoted) || expansions.some(({ operation }) => operation?.type === 'AssignDefault');
   return !(
     (hasQuotes && parts.some(isSplit)) ||
-    (own.length > 1 && own.some(isSplit)) ||
+    (own.length > 1 && own.some(mayHaveBlanks)) ||
     parts.some(({ type }) => type === 'Glob') ||
     expansions.some((part) => mayVanish(part) || (isList(part) && (part.operation || parts.includes(part))))
   );
@@ -189,7 +196,7 @@ export function repairWords(words: readonly Word[], source: string, isAssigned =
   const keepsStatus =
     !isAssigned ||
     nestedIn(words.flatMap(({ parts }) => parts)).some((part) =>
-      part.type === 'ParameterExpansion' ? part.parameter === '?' : isSplit(part) && !isProbe(part),
+      part.type === 'ParameterExpansion' ? part.parameter === '?' : mayHaveBlanks(part),
     );
   const hasKey = ({ parts: [first, ...rest] }: Word): boolean =>
     isAssigned && first?.type === 'Glob' && rest.some((part) => /^\]?\+?=|\]\+?=/.test(textOf(part) ?? ''));

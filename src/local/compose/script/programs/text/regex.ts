@@ -255,7 +255,10 @@ export class Regex {
     let [result, end, count] = ['', 0, 0];
     for (const match of this.matches(text)) {
       if (++count < first) continue;
-      result += text.slice(end, match.index) + by(match);
+      const inserted = by(match);
+      // GNU's tools would insert it between the bytes of a character.
+      if (last > 1 && inserted && match[0] === '' && text.charAt(match.index) > '\x7f') reject('bytes', inserted);
+      result += text.slice(end, match.index) + inserted;
       end = match.index + match[0].length;
       if (count === last) break;
     }

@@ -139,12 +139,7 @@ class Editor {
   #substitute({ pattern, text: template, flags = '', file }: SedCommand): void {
     const first = Number(/\d+/.exec(flags)?.[0] ?? 1);
     const last = flags.includes('g') ? Number.POSITIVE_INFINITY : first;
-    const replacement = (match: RegExpExecArray): string => {
-      // GNU sed would insert it between the bytes of a character.
-      if (last > 1 && template && match[0] === '' && match.input.charAt(match.index) > '\x7f')
-        reject('bytes', template);
-      return replacementOf(template, match);
-    };
+    const replacement = (match: RegExpExecArray): string => replacementOf(template, match);
     const { text, count } = this.#regexOf(pattern).replace(this.#space.text, replacement, first, last);
     if (count === 0) return;
     this.#space.text = text;
