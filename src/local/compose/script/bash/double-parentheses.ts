@@ -32,10 +32,11 @@ function endOf(script: string, start: number): number | undefined {
   return undefined;
 }
 
-export function disguiseArithmetic(script: string): string {
+/** @param isExpression true for the text of an expression, in which only `$((` begins another */
+export function disguiseArithmetic(script: string, isExpression = false): string {
   let [result, done] = ['', 0];
   for (const { index } of script.matchAll(START)) {
-    const end = index < done ? undefined : endOf(script, index + 2);
+    const end = index < done || (isExpression && script[index - 1] !== '$') ? undefined : endOf(script, index + 2);
     if (end === undefined || isCounting(script.slice(index + 2, end))) continue;
     const inside = script.slice(index + 2, end).replaceAll(/[()<>&|!. "]|\$(?=[(!. "])/g, disguiseSign);
     result += script.slice(done, index + 2) + inside;
