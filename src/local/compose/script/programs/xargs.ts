@@ -10,7 +10,7 @@ const OPTIONS =
 const WORD = /(?:\\[\s\S]|'[^'\n]*'|"[^"\n]*"|[^ \t\n\\'"])+|[\n'"]/g;
 const WHOLE_LINE = /(?![ \t])(?:\\[\s\S]|'[^'\n]*'|"[^"\n]*"|[^\n\\'"])+|[\n'"]/g;
 
-/** The words of each line, up to a quote that is not closed. A line that ends in a blank goes on. */
+/** The words of each line, up to a quote that is not closed. A line that ends in a blank goes on, past empty lines. */
 function wordsIn(
   text: string,
   pattern: RegExp,
@@ -23,7 +23,7 @@ function wordsIn(
     isBroken = token === "'" || token === '"' || (token !== '\n' && /['"]/.test(text.charAt(index + token.length)));
     if (isBroken || word === lastWord) break;
     if (token !== '\n') lines.at(-1)?.push(word);
-    else if (pattern === WHOLE_LINE || !/[ \t]/.test(text.charAt(index - 1))) lines.push([]);
+    else if (pattern === WHOLE_LINE || !/[ \t\n]/.test(text.charAt(index - 1))) lines.push([]);
   }
   return { lines: lines.filter((line) => line.length > 0), isBroken };
 }
