@@ -31,6 +31,8 @@ function unambiguous(text: string): string {
 class Editor {
   /** Set by `q` and `Q`. */
   exitCode: number | undefined;
+  /** The last line that was read, or that `$` has looked for, in the latest input. */
+  reached = 0;
   /** The content of the files of `w`. */
   readonly written = new Map<string, string>();
   readonly #commands: readonly SedCommand[];
@@ -86,7 +88,7 @@ class Editor {
     if (line === undefined) return false;
     this.#flush();
     this.#space = { ...line };
-    this.#number++;
+    this.reached = ++this.#number;
     this.#hasReplaced = false;
     return true;
   }
@@ -98,6 +100,7 @@ class Editor {
 
   #isAt(address: Address): boolean {
     if (typeof address === 'object') return this.#regexOf(address.pattern).test(this.#space.text);
+    if (address === '$') this.reached = this.#number + 1;
     if (address === '$') return this.#number === this.#lines.length;
     const [first = 0, step = 0] = address.split('~').map(Number);
     return step === 0 ? this.#number === first : this.#number >= first && (this.#number - first) % step === 0;
@@ -236,7 +239,9 @@ export const sed: Tool = (args, io) => {
   const suffix = options.get('i');
   if (suffix !== undefined && (operands.length === 0 || suffix.includes('*'))) options.reject(`-i${suffix}`);
   const inputs: Line[][] = [];
+  const files: string[] = [];
   const isComplete = eachInput(operands, io, (content, file) => {
+    files.push(file);
     const lines = linesOf(content, newline).map((text) => ({ text, end: newline, file }));
     const last = lines.at(-1);
     if (last && !content.endsWith(newline)) last.end = '';
@@ -252,5 +257,9 @@ export const sed: Tool = (args, io) => {
   });
   for (const lines of options.has('s') ? inputs : [inputs.flat()]) editor.edit(lines);
   for (const [file, text] of editor.written) io.write(file, text);
-  return editor.exitCode ?? (isComplete ? 0 : 2);
+  // A missing file counts unless `q` comes before it.
+  const missing = operands.findIndex((file, i) => file !== files[i]);
+  const isReached =
+    suffix === undefined && !options.has('s') && editor.reached > inputs.slice(0, missing).flat().length;
+  return isComplete ? (editor.exitCode ?? 0) : isReached || missing === 0 ? 2 : (editor.exitCode ?? 2);
 };
