@@ -22,6 +22,7 @@ const EXAMPLES: Record<RejectedForm, string> = {
   declaration: 'declare a=1 b=($(echo c))',
   redirection: 'cat $((i++)) <<< $((i++))',
   input: 'seq 3 | { head -1; cat; }',
+  exec: 'seq 2 >/tmp/a; (exec </tmp/a; echo a | cat)',
   syntax: `sh -c 'echo "$(echo "$(echo ")")")"'`,
   limit: 'seq 1000001',
 };
@@ -82,6 +83,11 @@ test.each(['mapfile -u 3 a', 'mapfile a <&3', 'printf %5%'])('%s is rejected', a
 
 test('gsub does not insert text into a character', async () => {
   expect((await execScript(`echo aé | awk '{ gsub(/x*/, "-") } 1'`)).error).toContain(messageOf('bytes'));
+});
+
+test('a pipe after exec < FILE keeps its input', async () => {
+  const script = 'seq 2 >/tmp/a; exec </tmp/a; while read a; do echo $a | tr 12 ab; done';
+  expect((await execScript(script)).stdout).toBe('a\nb\n');
 });
 
 test('jq -C prints the colors of jq 1.8', async () => {

@@ -35,7 +35,7 @@ export interface Call {
   /** The buffered input; empty when the route is `stdin`. */
   readonly stdin: Buffer;
   /** The ID of bash/shared-input.ts, which is empty when no other command has this input, and `stdin` as Latin-1. */
-  readonly input: { readonly id: string; readonly text: string; isTaken?: boolean };
+  readonly input: { readonly id: string; readonly text: string; readonly isWrong?: boolean; isTaken?: boolean };
   /** For a Kafka tool: the files of its own redirections, which bypass the interpreter's buffers. */
   readonly streams?: FileStreams;
   /** Runs a script in a new shell. `argv` starts with `$0`. */

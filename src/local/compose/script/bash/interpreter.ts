@@ -21,7 +21,7 @@ import { disguiseText, respelled } from './quotes.ts';
 import { MAX_ROUNDS, reject } from './rejected-forms.ts';
 import { Rewriter } from './rewriter.ts';
 import { asSubstituted, routesIn, routeVariables } from './routes.ts';
-import { INPUT_VARIABLE, inputIdIn } from './shared-input.ts';
+import { INPUT_VARIABLE, inputIdIn, isOverridden } from './shared-input.ts';
 import type { Script } from './tree.ts';
 
 export type InterpreterFiles = IFileSystem;
@@ -195,6 +195,7 @@ export class Interpreter {
     const id = inputIdIn(variables);
     // At the end of a descriptor, just-bash passes the outer input.
     const isAtEnd = context.fileDescriptors?.get(Number(id.split('&')[1])) === '';
+    const isWrong = isOverridden(id, variables) && context.fileDescriptors?.get(0) === String(context.stdin);
     const shell: Call['shell'] = async (call, script, [file = 'bash', ...argv]) => {
       if (exec === undefined) throw new Error('just-bash cannot start a shell');
       const names = Object.keys(call.env).filter((each) => /^[A-Za-z_]\w*$/.test(each));
@@ -218,7 +219,7 @@ export class Interpreter {
       variables,
       routes,
       shell,
-      input: { id, text: isAtEnd ? '' : String(context.stdin) },
+      input: { id, text: isAtEnd ? '' : String(context.stdin), isWrong },
       env: Object.fromEntries(Object.entries(exportedEnv).filter(([each]) => !each.startsWith(PRIVATE_PREFIX))),
       get stdin() {
         return Buffer.from(routes.stdin === 'null' ? '' : String(context.stdin), 'latin1');

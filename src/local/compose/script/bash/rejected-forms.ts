@@ -48,6 +48,7 @@ export const REJECTED_FORMS = {
     'a second reader after a program that may stop early, as in `| { head -1; cat; }`',
     'take the first lines with `read`, or give each command its own input',
   ],
+  exec: ['a pipe after an `exec < FILE` that is inside a block, a function or `eval`', 'write `{ …; } < FILE`'],
   syntax: [
     'a quote in a here-document inside `$(…)`, or other nesting that its parser misreads',
     'move the inner commands into a function',

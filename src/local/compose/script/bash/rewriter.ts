@@ -10,7 +10,7 @@ import { repairRedirections } from './redirections.ts';
 import { asSourced, repair } from './repairs.ts';
 import { withRoutes } from './routes.ts';
 import { isProducer, withoutSampleData } from './sample-data.ts';
-import { InputIds } from './shared-input.ts';
+import { InputIds, withoutExecInput } from './shared-input.ts';
 import { withStreamedFiles } from './streamed-files.ts';
 import {
   type Command,
@@ -93,7 +93,8 @@ export class Rewriter {
 
   /** Rewrites the whole script of a shell. */
   shell(tree: Script): Script {
-    const BODY = this.#inputIds.rewrite(this.#rewritten(mapTree(tree, restoreDeclaration)), undefined).statements;
+    const grouped = { ...tree, statements: withoutExecInput(tree.statements) };
+    const BODY = this.#inputIds.rewrite(this.#rewritten(mapTree(grouped, restoreDeclaration)), undefined).statements;
     const nodes = nodesIn(tree);
     const mayTrap = nodes.some((node) => /^(?:trap|eval|source|\.)$/.test(nameOf(node) ?? ''));
     const statements = this.#linked(mayTrap ? this.#template(WITH_EXIT_TRAP, { BODY }) : BODY);
@@ -151,7 +152,7 @@ export class Rewriter {
     const hooked = mapTree(probed, (node) =>
       this.#hooked(this.#probesConditions ? withConditionProbes(node, this.#template) : node, ownFunctions),
     );
-    const source = tree.statements.map(({ sourceText }) => sourceText).join('\n');
+    const source = nodes.flatMap((node) => (node.type === 'Statement' ? (node.sourceText ?? []) : [])).join('\n');
     return mapChildren(
       mapTree(hooked, (node) =>
         repair(node, { template: this.#template, isTextTool, source, inheritsErrorExit: this.#inheritsErrorExit }),

@@ -61,6 +61,24 @@ const redirectsInput = ({ redirections }: Command): boolean => redirections.some
 const expands = (node: Node, name: RegExp): boolean =>
   nodesIn(node).some((each) => each.type === 'ParameterExpansion' && name.test(each.parameter));
 
+/** After `exec < FILE`, just-bash gives the file to each command, also in place of a pipe. So the rest of a script becomes a group. */
+export function withoutExecInput(statements: readonly Statement[]): Statement[] {
+  for (const [i, { pipelines, background }] of statements.slice(0, -1).entries()) {
+    const [only, ...others] = pipelines.flatMap(({ commands }) => commands);
+    if (only?.type !== 'SimpleCommand' || nameOf(only) !== 'exec' || others.length > 0 || background) continue;
+    if (only.args.length === 0 && only.redirections.every((each) => isOfInput(each) && each.operator !== '<&'))
+      return [
+        ...statements.slice(0, i),
+        statement(group(withoutExecInput(statements.slice(i + 1)), only.redirections)),
+      ];
+  }
+  return [...statements];
+}
+
+/** True when just-bash has passed the file of another `exec < FILE` to a command that has a different input. */
+export const isOverridden = (id: string, variables: ReadonlyMap<string, string>): boolean =>
+  variables.has(REPLACED) && !variables.get(REPLACED)?.includes(`=${id} `);
+
 export class InputIds {
   readonly #template: Template;
   readonly #textTools: ReadonlySet<string>;
@@ -144,7 +162,8 @@ export class SharedInputs {
   }
 
   /** The rest of the input, with one character for each byte. */
-  unread({ name, input: { id, text }, routes }: Call, reader = name): string {
+  unread({ name, input: { id, text, isWrong }, routes }: Call, reader = name): string {
+    if (isWrong) reject('exec', reader);
     const size = this.#sizes.get(id) ?? text.length;
     if (Number.isNaN(size)) reject('input', reader);
     return routes.stdin === 'null' ? '' : text.slice(Math.max(0, text.length - size));
