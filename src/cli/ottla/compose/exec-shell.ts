@@ -9,6 +9,7 @@ import { readTextFile } from '../../../common/base/text/decode.ts';
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand, packagePath } from '../../../local/cluster/processes/ottla-command.ts';
+import { ContainerFiles } from '../../../local/compose/container/container-files.ts';
 import type { ContainerStore } from '../../../local/compose/container/stored-files.ts';
 import type { VolumeMount } from '../../../local/compose/document/mounts.ts';
 import { shellQuote } from '../../../local/compose/script/call.ts';
@@ -150,11 +151,13 @@ function filesOf(shell: Shell, { cwd, commands }: CommandContext): Map<string, s
   const configs = (attempt(() => readdirSync(packagePath('config'))) ?? []).filter((name) =>
     /^(?:producer|consumer)\./.test(name),
   );
+  const own = new ContainerFiles(shell.mounts, { store: shell.store });
   const files = new Map([[STARTUP_FILE, startupScript(tools, shell)]]);
   files.set(`${KAFKA_HOMES[0]}/bin/ottla`, ottlaScript([...commands.loaders.keys()]));
   for (const home of KAFKA_HOMES) {
     for (const name of tools) files.set(`${home}/bin/${name}`, toolScript(name, shell, cwd));
-    for (const name of configs) files.set(`${home}/config/${name}`, readTextFile(packagePath('config', name)));
+    for (const name of configs.filter((each) => !own.find(`/${home}/config/${each}`, false)))
+      files.set(`${home}/config/${name}`, readTextFile(packagePath('config', name)));
   }
   return files;
 }

@@ -4,6 +4,8 @@ import { literal, outputOf, type Part, type Redirection, type Word, word } from 
 
 type Range = Extract<Extract<Part, { type: 'BraceExpansion' }>['items'][number], { type: 'Range' }>;
 
+const ASSIGNED_LIST = /^\w+=[^{]*\{(?:[^}]*,[^}]*|(?:[-+]?\d+\.\.[-+]?\d+|[a-z]\.\.[a-z])(?:\.\.[-+]?\d+)?)\}/is;
+
 /** Undefined beyond the limit. */
 function valuesOf({ start, end, step, startStr = '', endStr = '' }: Range): Part[][] | undefined {
   const [first = 0, last = 0] = [start, end].map((each) => (typeof each === 'string' ? each.charCodeAt(0) : each));
@@ -38,7 +40,7 @@ function expanded(parts: readonly Part[]): Part[][] | undefined {
 export function withoutBraces(words: readonly Word[], source: string): Word[] {
   return words.flatMap((each) => {
     const unexpanded = each.parts.map((part) => (part.type === 'Literal' ? part.value : '_')).join('');
-    if (/^\w+=[^{]*\{[^}]*(?:,|\.\.)[^}]*\}/.test(unexpanded)) return word(outputOf(rejection('braces', unexpanded)));
+    if (ASSIGNED_LIST.test(unexpanded)) return word(outputOf(rejection('braces', unexpanded)));
     const before = each.parts.filter((_, i) => each.parts[i + 1]?.type === 'BraceExpansion');
     if (before.length === 0 && each.parts[0]?.type !== 'BraceExpansion') return each;
     const bare = before

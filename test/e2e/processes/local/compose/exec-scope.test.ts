@@ -177,6 +177,7 @@ test('an init script sees the existing topics, deletes none, and sets a guessed 
 
 test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of the service', async () => {
   const before = running();
+  expect((await run('compose exec west sh -c', 'echo acks=stored > /opt/kafka/config/producer.properties')).code).toBe(0);
   const line = `exec ${process.execPath} ${repository}/bin/ottla compose exec -e MORE=x west bash`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], {
     cwd,
@@ -184,6 +185,7 @@ test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of t
   });
   await terminal.untilPrinted(/\[your machine, as west\]/);
   const lines = [
+    'cat /opt/kafka/config/producer.properties',
     'echo "<$PREFIX$MORE>"',
     DELETE.replace('PREFIX', 'OTHER'),
     'ottla topics list',
@@ -194,6 +196,6 @@ test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of t
   ];
   terminal.child.stdin.write(`${lines.map((each) => `{ ${each}; } </dev/null\n`).join('')}exit\n`);
   await until('the shell ends', () => terminal.exit);
-  expect(terminal.stdout).toMatch(/<tmpx>.*OTHER: unbound variable.*orders.*No kafka server to stop/s);
+  expect(terminal.stdout).toMatch(/acks=stored.*<tmpx>.*OTHER: unbound variable.*orders.*No kafka server to stop/s);
   expect(running()).toEqual({ ...before, west: undefined });
 });

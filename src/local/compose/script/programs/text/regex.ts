@@ -196,6 +196,8 @@ export class Regex {
   readonly #first: RegExp;
   /** JavaScript takes the first alternative that matches, and POSIX the longest. These end after more characters than their key. */
   readonly #longer: Map<number, RegExp> | undefined;
+  /** `grep -w` accepts an empty word only where this finds nothing longer. */
+  readonly #withoutBounds: Regex | undefined;
 
   constructor(pattern: string, dialect: Dialect) {
     const { syntax, extent } = dialect;
@@ -211,9 +213,16 @@ export class Regex {
     const search = /^\(*\(\?:\.\)\*/.test(whole) && !/\||\\\d/.test(pattern) && !dialect.isMultiline ? 'y' : 'g';
     this.#first = attempt(() => new RegExp(whole, `u${search}${flags}`)) ?? reject(isPerl ? 'perl' : 'regex', pattern);
     this.#longer = !isPerl && /\||\)\\?[*+?{]/.test(pattern) ? new Map() : undefined;
+    this.#withoutBounds =
+      extent === 'word' && !isPerl ? new Regex(pattern, { ...dialect, extent: undefined }) : undefined;
   }
 
   test(text: string): boolean {
+    if (this.#withoutBounds) {
+      for (const { 0: word, index } of this.matches(text))
+        if (word !== '' || this.#withoutBounds.exec(text, index)?.[0] === '') return true;
+      return false;
+    }
     this.#first.lastIndex = 0;
     return this.#first.test(text);
   }
