@@ -155,3 +155,14 @@ test('a compaction that cannot remove its unfinished files does not block a stop
   disk.fail('EIO', 'write');
   manager.abandon();
 });
+
+test('a start fails when all of log.dirs are offline beside a separate metadata.log.dir', () => {
+  const { first, second, disk, manager } = openTwo();
+  manager.close(5);
+  disk.fail('EIO');
+  const { environment } = setUp({ fileSystem: disk.fileSystem });
+  const options = { directories: [first, second], configOf: () => DEFAULT_LOG_CONFIG, environment };
+  expect(() => LogManager.open({ ...options, isFirstForMetadataOnly: true })).toThrow(
+    'all directories in log.dirs have failed',
+  );
+});

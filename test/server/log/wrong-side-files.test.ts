@@ -324,3 +324,76 @@ test('a broken invariant is named, fails the data directory, and deletes nothing
   broker.start();
   expect(contentsOf(broker.log)).toEqual(['0:1']);
 });
+
+describe('expired tombstones with more keys than the map holds', () => {
+  const keys = Array.from({ length: 100 }, (_, key) => `${key}`.padEnd(100, '-'));
+
+  test('leave room for the dirty range', () => {
+    const broker = new Broker(COMPACT);
+    broker.add(keys.join(' '));
+    broker.compact();
+    broker.manager.close(1);
+    broker.start(4000);
+    broker.add('a=1 b=1 c=1');
+    broker.compact();
+    expect(broker.log.cleanerCheckpoint).toBe(broker.log.logEndOffset);
+  });
+
+  test('are removed when they are in one batch', () => {
+    const broker = new Broker(COMPACT);
+    broker.manager.close(1);
+    broker.start(4000);
+    const builder = new BatchBuilder();
+    for (const key of keys) builder.append(broker.clock.nowMs(), Buffer.from(key), null);
+    broker.log.appendAsLeader(builder.finish(), 0);
+    broker.log.updateHighWatermark(broker.log.logEndOffset);
+    broker.compact();
+    broker.add('a=1');
+    broker.compact();
+    expect(contentsOf(broker.log)).toEqual(['100:1']);
+  });
+});
+
+test('a stale clean shutdown file keeps a last batch that follows a gap from compaction', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.manager.close(1);
+  const marker = broker.disk.readFile(CLEAN_SHUTDOWN);
+  broker.start();
+  const builder = new BatchBuilder();
+  builder.append(broker.clock.nowMs(), null, Buffer.from('2'));
+  broker.log.appendAsFollower(builder.finish({ baseOffset: 5, partitionLeaderEpoch: 0 }), 0);
+  broker.kill();
+  broker.disk.writeFileAtomically(CLEAN_SHUTDOWN, marker);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1', '5:2']);
+});
+
+describe('truncated records that are back', () => {
+  test('give way to a newer epoch, although they reach further', () => {
+    const broker = new Broker();
+    broker.add('a=1 b=old');
+    broker.log.roll();
+    broker.add('c=old d=old e=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.add('b=2 c=3', 1);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+  });
+
+  test('give way to the next segment, which has replaced them', () => {
+    const broker = new Broker();
+    broker.add('a=1 b=old c=old');
+    const bytes = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    broker.log.roll();
+    broker.add('b=2 c=3', 1);
+    broker.manager.close(1);
+    broker.disk.writeFileAtomically(pathOf(0), bytes);
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2', '2:3'], []]);
+  });
+});

@@ -158,6 +158,15 @@ describe('upgrade', () => {
     expect(consumer.epoch).toBe(generationId + bumps);
   });
 
+  test('a static member that takes over during a rebalance bumps the epoch, although all partitions are assigned', () => {
+    const harness = new GroupHarness().load();
+    const { generationId } = classicGroup(harness, assignment([0, 1, 2, 3]), 'one');
+    joinWithId(harness);
+    const consumer = new Consumer(harness, 'a', { instanceId: 'one' });
+    consumer.beat();
+    expect(describeGroup(harness)?.groupEpoch).toBe(generationId + 1);
+  });
+
   test.each([{ instanceId: 'one' }, { regex: 'ord.*' }])(
     'a member that joins with %o before the first generation gets an epoch',
     (options) => {
@@ -227,6 +236,7 @@ describe('downgrade', () => {
     expect(recordTypes(harness, -1)).toEqual([8, 8, 7, 7, 6, 5, 5, 4, 3, 2]);
     expect(stateOf(harness)).toBe('PreparingRebalance');
     expect(harness.list(5, {}).now().groups).toMatchObject([{ groupId: 'group', groupType: 'classic' }]);
+    expect(harness.describe(6, { groups: ['group'] }).now().groups[0]?.members).toHaveLength(1);
     // A coordinator that takes over before the rebalance is complete must start it again.
     const restarted = new GroupHarness().load(harness.log);
     restarted.clock.advance(1);

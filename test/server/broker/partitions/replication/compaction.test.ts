@@ -367,3 +367,72 @@ test.each([
   replica.startOver();
   expect(cluster.recordsOn(3)).toHaveLength(count);
 });
+
+function damage(cluster: CompactedCluster, id: number, offset: number): void {
+  const { log } = cluster.get(id).partition();
+  const segment = log.cleanable().segments.findLast(({ baseOffset }) => baseOffset <= offset);
+  const position = segment?.findBatch(offset)?.position ?? 0;
+  cluster
+    .disk(id)
+    .open(segment?.path ?? '', 'write')
+    .write([Buffer.alloc(MAGIC_AT + 1)], position);
+  segment?.findBatch(log.logEndOffset);
+}
+
+test.each([
+  [{}, 1],
+  [{ elr: [2] }, 3],
+])('a follower outside the ISR with a gap and %j has the log end offset %i', async (change, logEndOffset) => {
+  const cluster = new ReplicaCluster();
+  onTestFinished(() => cluster.close());
+  await cluster.withTopic([[1, 2]]);
+  const { log } = cluster.get(2).partition();
+  for (const value of ['a', 'b', 'c']) {
+    log.roll();
+    const produced = cluster.produce(await cluster.untilLed(), [value]);
+    await cluster.until('it is acknowledged', () => produced.outcome === 'NONE');
+  }
+  cluster.kill(2);
+  cluster.kill(1);
+  cluster.disk(2).remove(`${log.directory}/${offsetFileName(1, '.log')}`);
+  await cluster.until('it has no leader', () => cluster.registration().leader < 0);
+  cluster.start(2);
+  await cluster.until('it is loaded', () => cluster.get(2).replicaManager.get('t', 0) !== undefined);
+  const replica = cluster.get(2).partition();
+  expect(replica.log.corruptions).toMatchObject([{ kind: 'missing', firstOffset: 1 }]);
+  replica.becomeFollower({ ...replica.registration, leader: 1, isr: [1], elr: [], ...change });
+  expect(replica.log.logEndOffset).toBe(logEndOffset);
+});
+
+test('a damaged replica keeps its records until it knows that it has left the ISR', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(1);
+  cluster.network.isolate(2, [CONTROLLER]);
+  damage(cluster, 2, 3);
+  await cluster.run(CLEANING_MS);
+  expect(cluster.get(2).partition().log.corruptions).toHaveLength(1);
+  cluster.heal();
+  await cluster.until('the damage is gone', () => cluster.get(2).partition().log.corruptions.length === 0);
+});
+
+test('a replica is rebuilt twice from the same leader', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  const { log } = cluster.get(2).partition();
+  for (let round = 0; round < 2; round++) {
+    const { logEndOffset } = log;
+    await cluster.deleteAndCompactOn(1);
+    damage(cluster, 2, logEndOffset);
+    await cluster.until('the damage is gone', () => log.corruptions.length === 0);
+    await cluster.expectCleanOn(1, 2);
+  }
+});
+
+test('a replica stays in the ISR when another one has the same bytes as its damaged range', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  const { partitionEpoch } = cluster.registration();
+  damage(cluster, 2, 1);
+  expect(cluster.get(2).partition().log.corruptions).toHaveLength(1);
+  await cluster.run(CLEANING_MS);
+  expect(cluster.recordsOn(2)).toEqual(['deleted', 'aborted', 'replaced']);
+  expect(cluster.registration().partitionEpoch).toBe(partitionEpoch);
+});

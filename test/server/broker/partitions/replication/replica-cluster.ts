@@ -39,6 +39,7 @@ export const CONTROLLER = 100;
 const HEARTBEAT_MS = 300;
 const CONTROLLER_TIMEOUT_MS = 2000;
 const FETCH_VERSION = 18;
+const DEBUGGING_CONSUMER = -2;
 
 /** The records of one produce request and its outcome. */
 export interface Produced {
@@ -76,6 +77,7 @@ export class SimulatedBroker {
   /** Those of all who fetch from this broker. */
   permissions = ALL_PERMISSIONS;
   isTakenUp = false;
+  wantsFence = false;
   isAlive = true;
 
   constructor(cluster: ReplicaCluster, id: number, fileSystem: SimulatedFileSystem, incarnation: number) {
@@ -105,7 +107,9 @@ export class SimulatedBroker {
     this.replicaManager = new ReplicaManager({
       ...common,
       fileSystem,
-      fence: () => {},
+      fence: (isFenced) => {
+        this.wantsFence = isFenced;
+      },
       logManager: this.logManager,
       replication: new Replication({
         ...common,
@@ -231,14 +235,16 @@ export class SimulatedBroker {
     new FetchCall(this.services, request, context, answer).run();
   }
 
-  #listOffsets({ topics }: DecodedFields<typeof listOffsetsRequest.fields>) {
+  #listOffsets({ topics, replicaId }: DecodedFields<typeof listOffsetsRequest.fields>) {
     return {
       topics: topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map(({ partitionIndex, timestamp, currentLeaderEpoch }) => {
           try {
             const partition = this.replicaManager.getOrThrow(name, partitionIndex);
-            return { partitionIndex, ...partition.offsetForTimestamp(timestamp, undefined, currentLeaderEpoch, true) };
+            const requireLeader = replicaId !== DEBUGGING_CONSUMER;
+            const found = partition.offsetForTimestamp(timestamp, undefined, currentLeaderEpoch, requireLeader);
+            return { partitionIndex, ...found };
           } catch (error) {
             return { partitionIndex, errorCode: errorCodeOf(error) };
           }
@@ -440,7 +446,7 @@ export class ReplicaCluster {
       brokerId: id,
       brokerEpoch,
       currentMetadataOffset: broker.loader.lastAppliedOffset,
-      wantFence: !broker.isTakenUp,
+      wantFence: !broker.isTakenUp || broker.wantsFence,
       wantShutDown: false,
       offlineLogDirs: [],
       cordonedLogDirs: null,

@@ -315,3 +315,14 @@ describe('a disk that fails', () => {
     await cluster.until('it is there', () => cluster.get(3).replicaManager.get('late', 0) !== undefined);
   });
 });
+
+test('a follower with a full disk leaves the ISR without lagging, and returns when there is space', async () => {
+  const cluster = await clusterOf([1, 2], { properties: { 'replica.lag.time.max.ms': '600000' } });
+  cluster.disk(2).isFull = true;
+  const produced = cluster.produce(cluster.get(1), ['a']);
+  await cluster.until('it is answered', () => produced.outcome !== undefined);
+  expect([produced.outcome, cluster.registration().isr]).toEqual(['NONE', [1]]);
+  cluster.disk(2).isFull = false;
+  await cluster.untilInSync(2);
+  expect(cluster.get(2).values()).toEqual(['a']);
+});
