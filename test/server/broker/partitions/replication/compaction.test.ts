@@ -379,6 +379,36 @@ function damage(cluster: CompactedCluster, id: number, offset: number): void {
   segment?.findBatch(log.logEndOffset);
 }
 
+test('a damaged replica is not emptied while its leader adds it to the ISR', async () => {
+  const cluster = await CompactedCluster.of([1, 2], ONE_BATCH_PER_FETCH);
+  await cluster.deleteAndCompactOn(1);
+  cluster.separate(1, 2);
+  await cluster.write('filler', 'v');
+  await cluster.until('it knows that it is out of sync', () => !cluster.get(2).partition().isr.includes(2));
+  cluster.heal();
+  await cluster.until('it is back in the ISR', () => cluster.registration().isr.includes(2));
+  cluster.network.isolate(2, [CONTROLLER]);
+  const replica = cluster.get(2).partition();
+  const { logEndOffset } = replica.log;
+  expect(replica.isr).toEqual([1]);
+  damage(cluster, 2, 3);
+  await cluster.run(20);
+  await cluster.write('filler', 'v');
+  const stopMs = cluster.clock.monotonicMs() + 500;
+  await cluster.until(
+    'it is emptied or waits',
+    () => replica.log.logEndOffset === 0 || cluster.clock.monotonicMs() > stopMs,
+  );
+  cluster.kill(1);
+  cluster.heal();
+  await cluster.until('it has lost its leader', () => replica.registration.leader !== 1);
+  await cluster.run(CLEANING_MS);
+  cluster.start(1);
+  await cluster.untilInSync(2);
+  expect(cluster.get(1).partition().log.logEndOffset).toBeGreaterThanOrEqual(logEndOffset);
+  expect(cluster.recordsOn(1)).toEqual(expect.arrayContaining(CLEAN));
+});
+
 test.each([
   [{}, 1],
   [{ elr: [2] }, 3],
