@@ -127,14 +127,18 @@ export class LogTrimmer {
     const hadNoProducers = this.#core.producers.isEmpty;
     this.#core.withStorageErrors('truncating', () => {
       const { endOffset, removed } = this.#core.segments.truncateTo(offset, this.#core.config.fileDeleteDelayMs);
-      this.#core.deleteProducerSnapshots(removed);
       rareBranch('a follower truncates its log');
       this.#core.logEndOffset = endOffset;
-      this.#core.epochs.truncateFromEnd(endOffset);
       this.#core.logStartOffset = Math.min(endOffset, this.#core.logStartOffset);
-      this.#afterTruncation();
-      this.#rebuildProducers(hadNoProducers);
-      this.#core.flusher.syncTruncation(removed.length > 0);
+      try {
+        this.#core.epochs.truncateFromEnd(endOffset);
+        this.#core.deleteProducerSnapshots(removed);
+      } finally {
+        // The records are gone, even if a full disk has failed those writes.
+        this.#afterTruncation();
+        this.#rebuildProducers(hadNoProducers);
+        this.#core.flusher.syncTruncation(removed.length > 0);
+      }
     });
     // This also marks the replayed transactions as replicated.
     this.updateHighWatermark(this.#core.highWatermark);
@@ -149,17 +153,22 @@ export class LogTrimmer {
     this.#core.ensureDirectory();
     this.#core.withStorageErrors('truncating', () => {
       this.#core.segments.replaceAll(offset, this.#core.config, this.#core.config.fileDeleteDelayMs);
-      this.#core.epochs.clear();
-      this.#core.producers.truncateFullyAndStartAt(offset);
-      this.#core.logStartOffset = logStartOffset;
-      this.#core.logEndOffset = offset;
-      this.#afterTruncation();
-      this.#rebuildProducers(true);
+      try {
+        this.#core.epochs.clear();
+      } finally {
+        this.#core.producers.truncateFullyAndStartAt(offset);
+        this.#core.logStartOffset = logStartOffset;
+        this.#core.logEndOffset = offset;
+        this.#afterTruncation();
+        this.#rebuildProducers(true);
+      }
     });
     this.updateHighWatermark(offset);
   }
 
   #afterTruncation(): void {
+    const { highWatermark, logStartOffset, logEndOffset } = this.#core;
+    this.#core.highWatermark = Math.min(Math.max(highWatermark, logStartOffset), logEndOffset);
     this.#core.clearObsoleteCorruption();
     this.#core.generation++;
     const { recoveryPoint } = this.#core.flusher;

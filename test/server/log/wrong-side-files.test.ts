@@ -325,6 +325,22 @@ test('a broken invariant is named, fails the data directory, and deletes nothing
   expect(contentsOf(broker.log)).toEqual(['0:1']);
 });
 
+test.each([
+  ['truncateTo', 1, ['0:1', '1:2']],
+  ['truncateFullyAndStartAt', 5, ['5:2']],
+] as const)('%s on a full disk breaks no invariant', (method, offset, contents) => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.add('b=old c=old', 1);
+  broker.log.flush();
+  broker.disk.isFull = true;
+  expect(() => broker.log[method](offset)).toThrow('ENOSPC');
+  expect([broker.log.highWatermark, broker.log.logEndOffset]).toEqual([offset, offset]);
+  broker.disk.isFull = false;
+  broker.add('b=2', 2);
+  expect(contentsOf(broker.log)).toEqual(contents);
+});
+
 describe('expired tombstones with more keys than the map holds', () => {
   const keys = Array.from({ length: 100 }, (_, key) => `${key}`.padEnd(100, '-'));
 
