@@ -122,14 +122,10 @@ export class LogAppender {
       );
     }
     this.#core.assert(baseOffset >= this.#core.logEndOffset, 'an append overwrites no offset');
-    this.#core.assert(
-      this.#core.flusher.recoveryPoint <= this.#core.logEndOffset,
-      'new records do not count as synced',
-    );
-    this.#core.assert(
-      this.#core.producers.mapEndOffset === this.#core.logEndOffset,
-      'the producer state ends where the log ends',
-    );
+    // An append that has failed after its roll can leave an empty segment beyond the log end.
+    const endOffset = Math.max(this.#core.logEndOffset, this.#core.segments.active.baseOffset);
+    this.#core.assert(this.#core.flusher.recoveryPoint <= endOffset, 'new records do not count as synced');
+    this.#core.assert(this.#core.producers.mapEndOffset === endOffset, 'the producer state ends where the log ends');
     this.#core.ensureDirectory();
     // A log that has lost its end reuses offsets. Until now, the lost files could have been restored.
     this.#core.markDirtyFrom(this.#core.logEndOffset);

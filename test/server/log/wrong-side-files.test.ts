@@ -341,6 +341,22 @@ test.each([
   expect(contentsOf(broker.log)).toEqual(contents);
 });
 
+test('a full disk after a roll for a wide offset gap breaks no invariant', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  const builder = new BatchBuilder();
+  builder.append(broker.clock.nowMs(), null, Buffer.from('2'));
+  const fetched = builder.finish({ baseOffset: 2 ** 32, partitionLeaderEpoch: 0 });
+  broker.disk.onStep = (path) => {
+    broker.disk.isFull ||= path.endsWith('.snapshot');
+  };
+  expect(() => broker.log.appendAsFollower(fetched, 0)).toThrow('ENOSPC');
+  broker.disk.onStep = undefined;
+  broker.disk.isFull = false;
+  broker.clock.runFor(100);
+  expect(broker.log.appendAsFollower(fetched, 0).lastOffset).toBe(2 ** 32);
+});
+
 describe('expired tombstones with more keys than the map holds', () => {
   const keys = Array.from({ length: 100 }, (_, key) => `${key}`.padEnd(100, '-'));
 
