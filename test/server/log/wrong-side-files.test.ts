@@ -357,6 +357,22 @@ test('a full disk after a roll for a wide offset gap breaks no invariant', () =>
   expect(broker.log.appendAsFollower(fetched, 0).lastOffset).toBe(2 ** 32);
 });
 
+test('the values that shared a batch with a tombstone do not keep later tombstones from expiring', () => {
+  const broker = new Broker(COMPACT);
+  broker.manager.close(1);
+  broker.start(1000);
+  const builder = new BatchBuilder();
+  for (let key = 0; key < 10; key++)
+    builder.append(broker.clock.nowMs(), Buffer.from(`key${key}`), key === 0 ? null : Buffer.from('v'));
+  broker.log.appendAsLeader(builder.finish(), 0);
+  broker.add('a=1 a');
+  for (let pass = 0; pass < 6; pass++) {
+    broker.add('other=x');
+    broker.compact();
+  }
+  expect(contentsOf(broker.log).filter((record) => record.endsWith('null'))).toEqual([]);
+});
+
 describe('expired tombstones with more keys than the map holds', () => {
   const keys = Array.from({ length: 100 }, (_, key) => `${key}`.padEnd(100, '-'));
 

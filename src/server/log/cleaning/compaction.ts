@@ -202,7 +202,7 @@ export function* compact(
 }
 
 /**
- * Maps the keys of the dirty range, and those of the expired batches before it. Only a tombstone in the map is removed, and the same
+ * Maps the keys of the dirty range, and those of the expired tombstones before it. Only a tombstone in the map is removed, and the same
  * pass removes the older records of its key. So a wrong checkpoint cannot bring a key back.
  */
 function* buildOffsetMap(
@@ -225,7 +225,8 @@ function* buildOffsetMap(
       // The other half of the map is for the dirty range, so that each pass makes progress.
       if (isDirty || (!offsets.isHalfFull && isExpired(scanner.buffer, scanner.at, rules))) {
         scanner.loadFullBatch();
-        if (transactions.isCommittedData(scanner.buffer, scanner.at)) putKeys(scanner.buffer, scanner.at, offsets);
+        if (transactions.isCommittedData(scanner.buffer, scanner.at))
+          putKeys(scanner.buffer, scanner.at, offsets, isDirty);
       }
       if (isDirty) offsets.latestOffset = lastOffset;
       bytes += scanner.sizeBytes;
@@ -237,10 +238,12 @@ function* buildOffsetMap(
   }
 }
 
-function putKeys(buffer: Buffer, at: number, offsets: OffsetMap): void {
+// A batch keeps its delete horizon when its tombstones are gone. Its values would fill the map in every pass.
+function putKeys(buffer: Buffer, at: number, offsets: OffsetMap, includesValues: boolean): void {
   cursor.open(buffer, at);
   while (cursor.next()) {
-    if (cursor.keyLength >= 0) offsets.put(cursor.buffer, cursor.keyStart, cursor.keyLength, cursor.offset);
+    if (cursor.keyLength >= 0 && (includesValues || cursor.valueLength < 0))
+      offsets.put(cursor.buffer, cursor.keyStart, cursor.keyLength, cursor.offset);
   }
   cursor.release();
 }
