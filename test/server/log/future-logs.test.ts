@@ -168,3 +168,12 @@ test('the copy of a deleted log is removed, too', () => {
   clock.advance(61_000);
   expect(directories()).toEqual([]);
 });
+
+test('an incomplete replica stays marked after a move and a restart', () => {
+  const { manager, log, finish, reopened } = machine();
+  log.isIncomplete = true;
+  manager.futureLogs.start(log, '/b');
+  finish();
+  manager.close(1);
+  expect(reopened().isIncomplete).toBe(true);
+});

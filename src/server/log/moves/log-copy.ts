@@ -2,6 +2,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { FileHandle, FileSystem } from '../../../common/base/system/files/file-system.ts';
 import type { LogCore } from '../log-core.ts';
 import {
+  INCOMPLETE_MARKER,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   offsetFileName,
@@ -183,7 +184,8 @@ export class LogCopy {
     if (environment.filePool.isSyncing(directory) || environment.filePool.isSyncing(this.directory)) return false;
     // This trims the preallocated indexes. The next append extends them again.
     if (isDirty) segments.active.seal();
-    const isSidecarFile = (name: string): boolean => SIDECAR_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
+    const isSidecarFile = (name: string): boolean =>
+      SIDECAR_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT || name === INCOMPLETE_MARKER;
     const names = new Set(this.#fileSystem.list(directory).filter(isSidecarFile).reverse());
     for (const name of [...this.#fingerprints.keys()]) if (!names.has(name)) this.#remove(name);
     for (const name of names) this.#copySidecarFile(name);
