@@ -178,8 +178,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'the state of producers is not rebuilt after a truncation',
     file: 'src/server/log/log-trimmer.ts',
-    from: '      this.#afterTruncation();\n      this.#rebuildProducers(hadNoProducers);',
-    to: '      this.#afterTruncation();',
+    from: 'this.#rebuildProducers(hadNoProducers);',
+    to: '',
   },
   {
     name: 'heartbeats with an old broker epoch count',
@@ -334,8 +334,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a follower keeps the gap that a power failure left',
     file: 'src/server/broker/partitions/partition.ts',
-    from: '    this.#truncateAtCorruption();\n',
-    to: '',
+    from: 'this.#followedEpoch) this.#truncateAtCorruption();',
+    to: 'this.#followedEpoch);',
   },
   {
     name: 'a broker continues after a disk write has failed',

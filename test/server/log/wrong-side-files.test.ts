@@ -186,6 +186,23 @@ describe('a refreshed backup', () => {
     expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3', '3:4']);
   });
 
+  test('reports no damage in a merged segment that the checkpoint of the cleaner does not cover yet', () => {
+    const broker = new Broker(COMPACT);
+    for (const records of ['a=1 b=1', 'b=2 c=1 d=1']) {
+      broker.add(records);
+      broker.log.roll();
+    }
+    const refresh = broker.backUp();
+    broker.add('b=3 d=2');
+    broker.log.roll();
+    broker.manager.cleaner.cleanNow(broker.log);
+    broker.manager.close(1);
+    broker.disk.remove('/data/cleaner-offset-checkpoint');
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:1', '5:3', '6:2'], []]);
+  });
+
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });

@@ -84,6 +84,7 @@ export class Partition {
   #isCopying: boolean;
   /** The leader that has sent all records of the log; undefined when that is unknown. */
   #sourceId: number | undefined;
+  #followedEpoch = NO_EPOCH;
 
   constructor(
     environment: PartitionEnvironment,
@@ -156,7 +157,8 @@ export class Partition {
     this.#setRegistration(registration);
     this.#leadership?.end();
     this.#leadership = undefined;
-    this.#truncateAtCorruption();
+    if (registration.leaderEpoch > this.#followedEpoch) this.#truncateAtCorruption();
+    this.#followedEpoch = registration.leaderEpoch;
     this.onOffsetsChanged();
     return isNewEpoch;
   }
@@ -201,8 +203,17 @@ export class Partition {
     this.onOffsetsChanged();
   }
 
+  /** Continues with the leader instead of starting over. A key may come back then, but the last copy of a record stays. */
+  keepLog(): void {
+    const { leader } = this.#registration;
+    this.#environment.logger.warn(
+      `${this}: the replica keeps its records, because those of broker ${leader} are damaged`,
+    );
+    this.#sourceId = leader;
+  }
+
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
-  // fetch: the leader assumes that a follower has everything before its log end. A replica in the ISR or ELR keeps its
+  // fetch of an epoch, which can add the replica to the ISR with everything before its log end. A replica in the ISR or ELR keeps its
   // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
   // A compacted log with missing records starts over instead.
   #truncateAtCorruption(): void {

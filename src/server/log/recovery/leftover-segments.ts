@@ -33,13 +33,15 @@ export function findMergedSegments(
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));
     const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
     if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
+    // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work.
+    const isCleaned = last.lastOffset < cleanedOffset || (last.expectedOffset ?? Infinity) < last.firstOffset;
     for (const other of covered) {
       const own = readLastHeader(other, other.sizeBytes);
       const isOlder =
         typeof own === 'string'
           ? other.sizeBytes === 0
           : (own.leaderEpoch - last.leaderEpoch || own.lastOffset - last.lastOffset) <= 0;
-      if (isOlder || (last.lastOffset < cleanedOffset && other.nextSegment !== undefined)) merged.add(other);
+      if (isOlder || (isCleaned && other.nextSegment !== undefined)) merged.add(other);
       else onOverlap(segment);
     }
   }

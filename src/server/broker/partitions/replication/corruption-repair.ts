@@ -3,11 +3,11 @@ import type { Timer } from '../../../../common/base/clock.ts';
 import { tunable } from '../../../../common/base/simulation-hooks.ts';
 import type { NodeChannel } from '../../../../common/network/node-network.ts';
 import { ErrorCode, errorNameOf } from '../../../../common/protocol/error-codes.ts';
-import { type FetchResponse, fetchRequest, fetchResponse } from '../../../../common/protocol/messages/01-fetch.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
 import type { LogCorruption } from '../../../log/recovery/log-corruption.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
+import { type ReplicaHealth, ReplicaReader } from './replica-reader.ts';
 
 export interface CorruptionRepairOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
@@ -16,16 +16,9 @@ export interface CorruptionRepairOptions extends PickNodeContext<'nodeId' | 'clo
   openChannel(clientId: string, brokerId: number): Pick<NodeChannel, 'send' | 'close'>;
 }
 
-/** The first version in which a consumer can read from any replica, not only from the leader (KIP-392). */
-const FIRST_VERSION_WITH_ANY_REPLICA = 11;
-const CONSUMER_REPLICA_ID = -1;
-const NO_SESSION = -1;
-const FETCH_BYTES = 8 * 1024 * 1024;
 /** The fetched batches are written when they reach this size. */
 const MAX_BUFFERED_BYTES = 32 * 1024 * 1024;
 const RETRY_BACKOFF_MS = 30_000;
-
-type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The batches from another replica that replace the corrupt ones. */
 class ReplacementBatches {
@@ -48,18 +41,16 @@ class ReplacementBatches {
   }
 
   add(records: Buffer): void {
-    for (let at = 0; !this.isComplete && records.length - at >= recordBatch.BATCH_HEADER_SIZE; ) {
-      const sizeBytes = recordBatch.batchSizeBytes(records, at);
-      if (sizeBytes < recordBatch.BATCH_HEADER_SIZE || sizeBytes > records.length - at) return;
-      const baseOffset = recordBatch.baseOffset(records, at);
-      const endOffset = recordBatch.lastOffset(records, at) + 1;
+    for (const at of recordBatch.batchesIn(records)) {
+      if (this.isComplete) return;
+      const batch = records.subarray(at, at + recordBatch.batchSizeBytes(records, at));
+      const endOffset = recordBatch.lastOffset(batch, 0) + 1;
       // A batch that extends beyond the corrupt range already exists in this log.
-      if (baseOffset >= this.#firstOffset && endOffset <= this.#endOffset) {
-        this.batches.push(records.subarray(at, at + sizeBytes));
-        this.sizeBytes += sizeBytes;
+      if (recordBatch.baseOffset(batch, 0) >= this.#firstOffset && endOffset <= this.#endOffset) {
+        this.batches.push(batch);
+        this.sizeBytes += batch.length;
       }
       this.nextOffset = Math.min(this.#endOffset, Math.max(this.nextOffset, endOffset));
-      at += sizeBytes;
     }
   }
 }
@@ -153,31 +144,42 @@ export class CorruptionRepair {
       done(false);
       return;
     }
-    const { nodeId, logger } = this.#options;
-    const channel = this.#options.openChannel(`broker-${nodeId}-repair`, source);
+    const reader = this.#openReader(partition, source);
     const replacement = new ReplacementBatches(corruption, partition.log.logStartOffset);
-    this.#fetch(partition, channel, replacement, (failure) => {
-      if (failure === 'OFFSET_OUT_OF_RANGE') {
-        this.#syncLogStartOffset(partition, corruption, channel, (isDeleted) => {
-          channel.close();
-          if (this.#isClosed) return;
-          if (isDeleted) done(true);
-          else this.#repair(partition, corruption, sources, done);
-        });
-        return;
-      }
-      channel.close();
+    const finish = (isRepaired: () => boolean): void => {
+      reader.close();
       if (this.#isClosed) return;
-      if (failure !== undefined) {
-        logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
-      } else if (mayMixCompactions(partition, corruption, replacement) && this.#options.rebuild(partition)) {
-        done(false);
-        return;
-      } else if (this.#replaceCorruptRange(partition, corruption, replacement, source)) {
-        done(true);
-        return;
+      if (isRepaired()) done(true);
+      else this.#repair(partition, corruption, sources, done);
+    };
+    const replace = (): boolean => this.#replaceCorruptRange(partition, corruption, replacement, source);
+    this.#fetch(reader, replacement, (failure) => {
+      if (failure === 'OFFSET_OUT_OF_RANGE') {
+        this.#syncLogStartOffset(partition, corruption, reader, (isDeleted) => finish(() => isDeleted));
+      } else if (failure !== undefined) {
+        this.#options.logger.warn(`${partition}: broker ${source} cannot replace the damaged records: ${failure}`);
+        finish(() => false);
+      } else if (!mayMixCompactions(partition, corruption, replacement)) finish(replace);
+      else {
+        // Two damaged replicas can only repair each other in place.
+        reader.checkHealth((health) =>
+          finish(() => health !== 'unknown' && !(health === 'whole' && this.#options.rebuild(partition)) && replace()),
+        );
       }
-      this.#repair(partition, corruption, sources, done);
+    });
+  }
+
+  #openReader(partition: Partition, brokerId: number): ReplicaReader {
+    const { nodeId, requestTimeoutMs, openChannel } = this.#options;
+    return new ReplicaReader(partition, openChannel(`broker-${nodeId}-repair`, brokerId), requestTimeoutMs);
+  }
+
+  /** Finds out whether the leader can replace all records of the local log. */
+  checkLeader(partition: Partition, done: (health: ReplicaHealth) => void): void {
+    const reader = this.#openReader(partition, partition.registration.leader);
+    reader.checkHealth((health) => {
+      reader.close();
+      done(health);
     });
   }
 
@@ -185,13 +187,8 @@ export class CorruptionRepair {
    * Fetches until the corrupt range is covered or enough bytes are in memory. Calls `done` with the reason of a
    * failure.
    */
-  #fetch(
-    partition: Partition,
-    channel: Pick<NodeChannel, 'send'>,
-    replacement: ReplacementBatches,
-    done: (failure: string | undefined) => void,
-  ): void {
-    this.#fetchOnce(partition, channel, replacement.nextOffset, ({ data, error }) => {
+  #fetch(reader: ReplicaReader, replacement: ReplacementBatches, done: (failure: string | undefined) => void): void {
+    reader.fetch(replacement.nextOffset, (data, error) => {
       const before = replacement.nextOffset;
       if (data?.errorCode === ErrorCode.NONE) replacement.add(data.records ?? EMPTY_BUFFER);
       if (data === undefined) done(error?.message ?? 'the answer is empty');
@@ -199,36 +196,8 @@ export class CorruptionRepair {
       else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
       else if (replacement.isComplete || replacement.sizeBytes >= tunable('repairBytesPerStep', MAX_BUFFERED_BYTES))
         done(undefined);
-      else this.#fetch(partition, channel, replacement, done);
+      else this.#fetch(reader, replacement, done);
     });
-  }
-
-  #fetchOnce(
-    partition: Partition,
-    channel: Pick<NodeChannel, 'send'>,
-    fetchOffset: number,
-    done: (result: { data: PartitionData | undefined; error: Error | undefined }) => void,
-  ): void {
-    const { topic, topicId, partition: index } = partition;
-    const requestedPartition = {
-      partition: index,
-      fetchOffset,
-      partitionMaxBytes: tunable('repairBytesPerStep', FETCH_BYTES),
-    };
-    channel.send(
-      fetchRequest,
-      fetchResponse,
-      {
-        replicaId: CONSUMER_REPLICA_ID,
-        maxWaitMs: 0,
-        maxBytes: FETCH_BYTES,
-        sessionEpoch: NO_SESSION,
-        topics: [{ topicId, topic, partitions: [requestedPartition] }],
-      },
-      this.#options.requestTimeoutMs,
-      ({ response, error }) => done({ data: response?.responses[0]?.partitions[0], error }),
-      FIRST_VERSION_WITH_ANY_REPLICA,
-    );
   }
 
   /**
@@ -238,10 +207,10 @@ export class CorruptionRepair {
   #syncLogStartOffset(
     partition: Partition,
     corruption: LogCorruption,
-    channel: Pick<NodeChannel, 'send'>,
+    reader: ReplicaReader,
     done: (isDeleted: boolean) => void,
   ): void {
-    this.#fetchOnce(partition, channel, partition.log.highWatermark, ({ data }) => {
+    reader.fetch(partition.log.highWatermark, (data) => {
       const { logStartOffset = -1, errorCode } = data ?? {};
       const isDeleted = errorCode === ErrorCode.NONE && logStartOffset > corruption.firstOffset;
       try {

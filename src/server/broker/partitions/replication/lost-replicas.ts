@@ -98,6 +98,7 @@ export class LostReplicas {
     const isReserved = [UNASSIGNED_DIRECTORY, MIGRATING_DIRECTORY, LOST_DIRECTORY].includes(directory);
     const isGone = !isReserved && ![...logManager.directoryIds.values()].includes(directory);
     const { log, registration } = partition;
+    if (registration.replicas.length > 1 && readableEndOf(partition) < log.logEndOffset) logManager.lostLogs.add(log);
     if (logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined) this.#startRecovery(partition, 'lost', true);
     else if (!existedAtStartup || log.logEndOffset > 0) return;
     else if (isGone) {
@@ -315,8 +316,7 @@ export class LostReplicas {
       this.#assignDirectory(partition, LOST_DIRECTORY);
       return;
     }
-    const { logEndOffset, latestEpoch = -1 } = partition.log;
-    let best = { id: nodeId, endOffset: logEndOffset, latestEpoch };
+    let best = { id: nodeId, endOffset: readableEndOf(partition), latestEpoch: partition.log.latestEpoch ?? -1 };
     for (const id of others) {
       const end = endOf(id);
       if (end !== undefined && isBetter(end, best, recovery.formerEndOffset ?? 0)) best = { id, ...end };
@@ -373,6 +373,12 @@ export class LostReplicas {
     this.#timer?.cancel();
     this.#closeChannels();
   }
+}
+
+/** After a clean shutdown, a log keeps its end offset when it loses its last segments. It no longer knows their producers. */
+function readableEndOf({ log: { corruptions, logEndOffset } }: Partition): number {
+  const last = corruptions.at(-1);
+  return last?.kind === 'missing' && last.nextOffset === logEndOffset ? last.firstOffset : logEndOffset;
 }
 
 /** A log with a newer epoch is better than a longer one, which may end with records that were never committed (KIP-966). */

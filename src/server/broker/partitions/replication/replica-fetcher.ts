@@ -11,6 +11,7 @@ import type { Partition } from '../partition.ts';
 import type { DataLossTracker } from './data-loss.ts';
 import { metadataBackoffMs } from './expected-followers.ts';
 import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from './follower-log.ts';
+import type { ReplicaHealth } from './replica-reader.ts';
 import type { ReplicationQuota } from './replication-quota.ts';
 
 /** The broker's options for fetchers, without the prefix `replica.`. */
@@ -33,6 +34,7 @@ export interface ReplicaFetcherOptions extends PickNodeContext<'nodeId' | 'clock
   readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
   brokerEpoch(): number;
   onWriteError(error: unknown): void;
+  checkLeader(partition: Partition, done: (health: ReplicaHealth) => void): void;
 }
 
 interface PartitionFetchState {
@@ -197,7 +199,7 @@ export class ReplicaFetcher {
     return nextMs;
   }
 
-  // This may be the last copy of its records, so the leader must first show that it serves. A fetch could add the replica to the ISR.
+  // This may be the last copy of its records, so the leader must first show that it serves them all. A fetch could add the replica to the ISR.
   #startOver(partition: Partition, state: PartitionFetchState): void {
     state.isSuspended = true;
     const resume = (delayMs: number): void => {
@@ -206,14 +208,22 @@ export class ReplicaFetcher {
       this.#scheduleFetch(0);
     };
     const retry = (): void => resume(this.#leaderBackoffMs(state));
-    this.#listOffset(partition, state, LATEST, retry, () => {
+    const proceed = (health: ReplicaHealth): void => {
+      if (this.#isClosed || this.#states.get(partition) !== state) return;
+      this.#dirty.add(partition);
       try {
-        partition.startOver();
+        if (health === 'whole') partition.startOver();
+        else if (health === 'damaged') partition.keepLog();
         if (partition.prepareFetch()) resume(0);
         else retry();
       } catch (error) {
         this.#appendFailed(partition, state, error);
       }
+    };
+    this.#listOffset(partition, state, LATEST, retry, () => {
+      if (partition.log.sizeBytes === 0) proceed('whole');
+      else if (partition.isr.includes(this.#options.nodeId)) proceed('unknown');
+      else this.#options.checkLeader(partition, proceed);
     });
   }
 

@@ -107,6 +107,7 @@ export class Replication {
     });
     logManager.cleaner.otherReplicas = this.replicatedOffsets;
     this.fetchers = new ReplicaFetchers({
+      checkLeader: (partition, done) => this.repair.checkLeader(partition, done),
       nodeId,
       clock,
       logger,

@@ -430,7 +430,7 @@ test.each([
   await cluster.until('it is loaded', () => cluster.get(2).replicaManager.get('t', 0) !== undefined);
   const replica = cluster.get(2).partition();
   expect(replica.log.corruptions).toMatchObject([{ kind: 'missing', firstOffset: 1 }]);
-  replica.becomeFollower({ ...replica.registration, leader: 1, isr: [1], elr: [], ...change });
+  replica.becomeFollower({ ...replica.registration, leader: 1, leaderEpoch: 99, isr: [1], elr: [], ...change });
   expect(replica.log.logEndOffset).toBe(logEndOffset);
 });
 
@@ -465,4 +465,58 @@ test('a replica stays in the ISR when another one has the same bytes as its dama
   await cluster.run(CLEANING_MS);
   expect(cluster.recordsOn(2)).toEqual(['deleted', 'aborted', 'replaced']);
   expect(cluster.registration().partitionEpoch).toBe(partitionEpoch);
+});
+
+test('two damaged replicas that are compacted differently repair each other', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.write('precious', 'v');
+  await cluster.deleteAndCompactOn(1);
+  damage(cluster, 1, 3);
+  damage(cluster, 2, 8);
+  const logs = [1, 2].map((id) => cluster.get(id).partition().log);
+  await cluster.until('both are repaired', () => logs.every((log) => log.corruptions.length === 0), 100_000);
+  await cluster.untilInSync(2);
+  for (const id of [1, 2]) expect(cluster.recordsOn(id)).toContain('precious');
+});
+
+test('a replica that has lost its end keeps the only good copy of a record', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.write('precious', 'v');
+  await cluster.compactOn(1, 2);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  const { directory, segmentBaseOffsets } = cluster.get(2).partition().log;
+  cluster.get(2).logManager.checkpoint();
+  cluster.kill(2);
+  await cluster.untilInSync(1);
+  cluster
+    .disk(2)
+    .open(`${directory}/${offsetFileName(segmentBaseOffsets.at(-1) ?? 0, '.log')}`, 'write')
+    .truncate(0);
+  damage(cluster, 1, 3);
+  cluster.start(2);
+  const { log } = cluster.get(1).partition();
+  await cluster.until('the leader is repaired', () => log.corruptions.length === 0, 100_000);
+  await cluster.untilInSync(2);
+  for (const id of [1, 2]) expect(cluster.recordsOn(id)).toEqual(expect.arrayContaining(['precious', 'tail']));
+});
+
+test('a leader that has lost its last segment after a clean stop leaves the partition to its follower', async () => {
+  const cluster = new ReplicaCluster();
+  onTestFinished(() => cluster.close());
+  await cluster.withTopic([[1, 2]]);
+  const { log } = cluster.get(1).partition();
+  for (const value of ['a', 'b']) {
+    log.roll();
+    const produced = cluster.produce(await cluster.untilLed(), [value]);
+    await cluster.until('it is acknowledged', () => produced.outcome === 'NONE');
+  }
+  cluster.kill(2);
+  await cluster.untilInSync(1);
+  cluster.get(1).logManager.close(1);
+  cluster.kill(1);
+  for (const suffix of ['.log', '.index', '.timeindex'])
+    cluster.disk(1).remove(`${log.directory}/${offsetFileName(1, suffix)}`);
+  cluster.start(1, 2);
+  expect((await cluster.untilLed()).id).toBe(2);
 });
