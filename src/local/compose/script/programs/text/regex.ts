@@ -176,7 +176,9 @@ function fromPosix(pattern: string, dialect: Dialect): string {
     if (token === '(') groups.push(output.length);
     const isOperator = isAnchor || /^[(.|]$/.test(token) || (token === ')' && (groups.length > 0 || !isLenient));
     const isPosition = isAnchor || /^\\[<>bB`']$/.test(token);
-    operand = /^[(|]$/.test(token) || (isPosition && !isLenient) ? undefined : output.length;
+    // With `-w`, grep uses another engine, which repeats no anchor.
+    const isRepeatable = !isPosition || (isLenient && dialect.extent !== 'word');
+    operand = /^[(|]$/.test(token) || !isRepeatable ? undefined : output.length;
     if (token === ')') operand = groups.pop() ?? operand;
     if (isOperator) output.push(token);
     else if (token.startsWith('[')) output.push(bracket(token, dialect));
