@@ -439,8 +439,13 @@ export class Faults {
     // A controller that began alone knows the others only from its log. Without that, it rightly refuses to start.
     const beganAlone = node.server?.config.boolean('controller.quorum.auto.join.enable') === true;
     if (!this.#canBeReplaced(node) || (node.isController && (beganAlone || Math.min(...voterCounts) < 3))) return false;
+    // A voter takes damage in its last batch for a torn write, and votes as if it had never had that batch.
+    const endOffset = node.server?.internals.raft.logEndOffset ?? 0;
+    const lacksRecords = (voter: SimulatedNode): boolean =>
+      (voter.server?.internals.raft.logEndOffset ?? 0) < endOffset;
+    if (node.isController && this.#cluster.controllers.some(lacksRecords)) return false;
     this.#forgetful = { node, life: node.life };
-    this.#metadataEndAtLoss = node.server?.internals.raft.logEndOffset ?? 0;
+    this.#metadataEndAtLoss = endOffset;
     this.#cluster.kill(node);
     this.#cluster.trace(damageMetadata(node.disk, this.#cluster.metadataDirectoryOf(node), random));
     this.#cluster.start(node);

@@ -114,8 +114,13 @@ export function loseRecords(disk: SimulatedFileSystem, directory: string, random
   return `${directory} ${how}${how === 'loses its end' ? ` from ${Number(from)} on` : ''}`;
 }
 
-/** Flips a bit in the records of the metadata log, or empties one of the two files with the vote. */
+/** Removes the metadata log, flips a bit in its records, or empties one of the two files with the vote. */
 export function damageMetadata(disk: SimulatedFileSystem, directory: string, random: Random): string {
+  if (random.int(4) === 0) {
+    for (const name of disk.list(directory)) disk.remove(`${directory}/${name}`);
+    disk.syncDirectory(directory);
+    return `${directory} is emptied`;
+  }
   const textOf = (name: string): string =>
     disk.exists(`${directory}/${name}`) ? disk.readFile(`${directory}/${name}`).toString() : '?';
   // A power failure may have taken the copy. A controller that has neither file rightly refuses to start.

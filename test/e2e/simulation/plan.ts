@@ -75,10 +75,9 @@ const POLICIES: readonly [string[], ...string[][]] = [
 export function planOf(seed: number, brokerCount?: number): Plan {
   // The cluster's own random source has the seed itself.
   const random = seededRandom(seed ^ 0x5bd1e995);
-  const drawnCount = pick(random, [1, 3, 3, 3, 3, 3, 4, 5]);
+  const drawnCount = pick(random, [1, 1, 3, 3, 3, 3, 3, 3, 4, 5]);
   const nodeCount = brokerCount ?? drawnCount;
-  // A single broker that did not sync before it acknowledges would lose records.
-  const flushesEach = random.int(4) === 0 || nodeCount === 1;
+  const flushesEach = random.int(4) === 0;
   const isOnLoopback = random.int(3) === 0;
   const loads = pick<Load[]>(random, [[], ['transactions'], ['transactions'], ['share'], ['transactions', 'share']]);
   const properties = {
@@ -86,13 +85,14 @@ export function planOf(seed: number, brokerCount?: number): Plan {
     ...groupProperties(seed),
     ...(flushesEach && { 'log.flush.interval.messages': '1' }),
     ...(loads.includes('transactions') && transactionProperties(nodeCount)),
-    ...(loads.includes('share') && shareProperties(nodeCount)),
+    // The topics of the clients override this default. A broker must not apply it while it does not know them.
+    ...(loads.includes('share') ? shareProperties(nodeCount) : { 'log.retention.bytes': pick(random, ['-1', '1']) }),
   };
   return {
     cluster: {
       seed,
       nodeCount,
-      controllerCount: pick(random, [0, 0, 0, 1, 3]),
+      controllerCount: pick(random, [0, 0, 0, 1, nodeCount === 1 ? 0 : 3]),
       diskLayout: pick<DiskLayout>(random, ['one directory', 'one directory', 'metadata apart', 'two log dirs']),
       quorum: pick(random, ['dynamic', 'dynamic', 'static', 'joining']),
       hasRacks: random.int(3) === 0,

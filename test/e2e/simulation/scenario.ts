@@ -6,6 +6,7 @@
  * count after a leader change, because locks are not stored. Dead letters and share offset resets are not simulated.
  */
 import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
+import { LoneRestarts } from './checks/lone-restart.ts';
 import { MetadataOracle } from './checks/metadata-oracle.ts';
 import { PartitionOracle } from './checks/oracle.ts';
 import { RecoveryCheck } from './checks/recovery.ts';
@@ -75,6 +76,7 @@ class Scenario {
   readonly #plan: Plan;
   readonly #faults: Faults;
   readonly #recovery: RecoveryCheck;
+  readonly #loneRestarts: LoneRestarts;
   #outageCount = 0;
   readonly #falseSignals: FalseSignals;
   readonly #partitions: PartitionOracle;
@@ -101,6 +103,7 @@ class Scenario {
     this.#cluster.observer = this.#partitions;
     this.#metadata = new MetadataOracle(this.#cluster, this.#partitions);
     this.#recovery = new RecoveryCheck(this.#cluster, this.#partitions);
+    this.#loneRestarts = new LoneRestarts(this.#cluster, this.#partitions);
     this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(2);
     const context: ActorContext = { cluster: this.#cluster, oracle: this.#partitions };
     const workload = new Workload(context, TOPIC);
@@ -132,6 +135,7 @@ class Scenario {
     await this.#startClients();
     await this.#chaos();
     await this.#settle();
+    await this.#loneRestarts.run({ ...this.#plan.cluster, trace: this.#options.trace });
     return this.#coverage();
   }
 
@@ -181,7 +185,7 @@ class Scenario {
       ...(this.#workload.share?.group.counts ?? NO_SHARE_COUNTS),
       pauses: this.#faults.pauseCount,
       outages: this.#outageCount,
-      recoveredCopies: this.#recovery.count,
+      recoveredCopies: this.#recovery.count + this.#loneRestarts.count,
       movedLogs: administrator.movedLogCount,
       leaderEpochs: this.#partitions.epochCount,
       quorumEpochs: this.#metadata.epochCount,
@@ -205,6 +209,7 @@ class Scenario {
     this.#partitions.check(touched);
     this.#metadata.check(touched);
     this.#recovery.check(touched);
+    this.#loneRestarts.observe();
     if (this.#loads.includes('transactions')) for (const node of touched) checkCoordinator(node, this.#partitions);
     if (clock.monotonicMs() >= this.#nextImageCheckMs) {
       this.#nextImageCheckMs = clock.monotonicMs() + IMAGE_CHECK_INTERVAL_MS;

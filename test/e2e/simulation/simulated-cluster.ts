@@ -316,6 +316,11 @@ export class SimulatedCluster {
   breakDisk(node: SimulatedNode, isPermanent: boolean, losesUnsynced: boolean): void {
     const { disk, life } = node;
     this.#chooseFaultyPath(node);
+    // A bad block is in one file or partition, however seldom that is written.
+    const [directory = ''] = this.dataDirectoriesOf(node);
+    const names = !disk.isFull && disk.isDirectory(directory) ? disk.list(directory) : [];
+    if (names.length > 0 && this.random.int(2) === 0)
+      disk.faultyPath = `${directory}/${names[this.random.int(names.length)]}`;
     this.trace(`the disk of ${node.host} fails ${disk.faultyPath}`);
     node.losesUnsynced = losesUnsynced;
     disk.failure = 'EIO';

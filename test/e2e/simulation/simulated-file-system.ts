@@ -98,6 +98,11 @@ export class SimulatedFileSystem implements FileSystem {
     this.#root = new SimulatedDirectory();
   }
 
+  /** Takes over the content of another disk. */
+  restore(from: SimulatedFileSystem): void {
+    this.#root = from.#root;
+  }
+
   /** Another disk with what a kill would leave of this one now, or a power failure. */
   copy(clock: Clock, random: Random, isPowerFailure: boolean): SimulatedFileSystem {
     const copy = new SimulatedFileSystem({ clock, random });

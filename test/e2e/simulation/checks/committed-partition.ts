@@ -19,6 +19,7 @@ interface CommittedRecord {
   readonly text: string;
   readonly timestamp: number;
   readonly isTombstone: boolean;
+  markerOffset?: number;
 }
 
 /**
@@ -101,6 +102,10 @@ export class CommittedPartition {
     return this.#records.get(offset)?.text;
   }
 
+  timestampAt(offset: number): number | undefined {
+    return this.#records.get(offset)?.timestamp;
+  }
+
   /** The end of the last whole batch before `offset`. */
   endBefore(offset: number): number {
     let end = Math.min(offset, this.endOffset);
@@ -123,7 +128,9 @@ export class CommittedPartition {
     const last = this.#batches.get(this.#lastBatches.get(producerId) ?? -1);
     // A marker replaces the last batch of its producer only when it begins an epoch.
     const isSameEpoch = last !== undefined && batch.producerEpoch(last, 0) === batch.producerEpoch(bytes, 0);
-    if (producerId >= 0 && !(outcome !== undefined && isSameEpoch)) this.#lastBatches.set(producerId, offset);
+    const mayExpire = batch.maxTimestamp(bytes, 0) < 0;
+    if (producerId >= 0 && !mayExpire && !(outcome !== undefined && isSameEpoch))
+      this.#lastBatches.set(producerId, offset);
     if (outcome !== undefined) this.#endTransaction(producerId, outcome, offset);
     const dataKind = batch.isTransactional(bytes, 0) ? 'open' : 'committed';
     const kind = outcome === undefined ? dataKind : 'marker';
@@ -152,13 +159,17 @@ export class CommittedPartition {
     this.#marked.set(markerOffset, [...records.keys()]);
     for (const [offset, record] of records) {
       record.kind = outcome;
+      record.markerOffset = markerOffset;
       if (outcome === 'committed') this.#newest.set(record.key, Math.max(offset, this.#newest.get(record.key) ?? 0));
       this.#transactions.marked(record.text, outcome, markerOffset);
     }
   }
 
-  /** Describes a batch that a read_committed consumer of this replica would get wrong; undefined when there is none. */
-  wrongOutcome(log: PartitionLog, isDamaged = false): string | undefined {
+  /**
+   * Describes a batch that a read_committed consumer of this replica would get wrong; undefined when there is none.
+   * @param decidedEnd a transaction whose marker came at or after this offset may have aborted instead
+   */
+  wrongOutcome(log: PartitionLog, isDamaged = false, decidedEnd = Infinity): string | undefined {
     if (this.#marked.size === 0) return undefined;
     const { logStartOffset } = log;
     // A damaged log may refuse the read, and the consumer stops at the damage.
@@ -167,7 +178,8 @@ export class CommittedPartition {
     const batches = batchesOf(log, logStartOffset, lastStableOffset, isDamaged ? lastStableOffset : logStartOffset);
     const records = Buffer.concat([...batches].map(([, bytes]) => bytes));
     for (const [bytes, outcome] of readCommitted(records, log.abortedTransactions(logStartOffset, lastStableOffset))) {
-      const kind = this.kindAt(batch.baseOffset(bytes, 0));
+      const { kind, markerOffset = 0 } = this.#records.get(batch.baseOffset(bytes, 0)) ?? {};
+      if (outcome === 'aborted' && markerOffset >= decidedEnd) continue;
       if (kind !== outcome && kind !== 'open' && batch.recordCount(bytes, 0) > 0)
         return `shows ${describeBatch(bytes)} as ${outcome}, but it is ${kind}`;
     }

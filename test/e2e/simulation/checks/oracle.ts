@@ -7,6 +7,7 @@ import { TransactionLedger } from '../transactions/ledger.ts';
 import { batchesOf, CommittedPartition, type DamagedRecords, type HeldRecords } from './committed-partition.ts';
 import { afterPowerFailure, type KeptLog, keptLogProblem } from './durability.ts';
 import { Promptness } from './promptness.ts';
+import { RetentionCheck } from './retention.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
 
 /** The state of a replica at the last check. A restarted broker has new ones. */
@@ -47,6 +48,7 @@ export class PartitionOracle implements ClusterObserver {
   /** A check reads a log, which can trigger the broker's own lazy checks. So some seeds leave the side files alone. */
   readonly #checksSideFiles: boolean;
   readonly #promptness = new Promptness();
+  readonly #retention = new RetentionCheck();
   /** Called when a replica has truncated its log. */
   onTruncation: ((node: SimulatedNode) => void) | undefined;
   /** Counts of what happened, summed over all replicas. */
@@ -209,6 +211,7 @@ export class PartitionOracle implements ClusterObserver {
       if (isCompacted) this.#checkCompacted(node, partition, replica);
     }
     this.#checkChanged(node, partition, replica);
+    if (committed.isShortLived) this.#retention.check(node, partition, committed);
     // A log is new after a start. Otherwise only a truncation and a compaction rewrite its side files.
     if (replica.logEndOffset < 0 || logEndOffset < replica.logEndOffset || swapCount !== replica.swapCount)
       this.#checkSideFiles(node, partition, committed);

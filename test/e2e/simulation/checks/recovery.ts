@@ -13,7 +13,7 @@ import { afterPowerFailure, type KeptLog } from './durability.ts';
 import type { PartitionOracle } from './oracle.ts';
 
 /** The logs of a long seed are large, and teach no more than those of another seed. */
-const MAX_COPIES = 25;
+const MAX_COPIES = 40;
 /** Later than the clock of any node, so that all records are old enough for the cleaner. */
 const CLOCK_AHEAD_MS = 3_700_000;
 
@@ -40,8 +40,8 @@ export class RecoveryCheck {
     this.#oracle = oracle;
     const random = cluster.forkRandom();
     this.#random = random;
-    this.#eventsPerCopy = pick(random, [700, 3000]);
-    const stepsPerCopy = pick(random, [400, 2000]);
+    this.#eventsPerCopy = pick(random, [400, 2000]);
+    const stepsPerCopy = pick(random, [300, 1500]);
     for (const node of cluster.brokers) {
       node.disk.onStep = (path) => {
         if (!path.includes('__cluster_metadata') && random.int(stepsPerCopy) === 0) this.#copy(node, path);

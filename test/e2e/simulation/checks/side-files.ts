@@ -53,7 +53,8 @@ function producerProblem(
   const lastBatches = new Map(batches.map((bytes) => [batch.producerId(bytes, 0), bytes]));
   const states = new Map(log.activeProducers().map((state) => [state.producerId, state]));
   for (const [producerId, last] of lastBatches) {
-    if (producerId < 0) continue;
+    // A producer without timestamps has expired.
+    if (producerId < 0 || batch.maxTimestamp(last, 0) < 0) continue;
     const state = states.get(producerId);
     // Compaction removes the records of an aborted transaction. It is open again when a crash has taken its marker.
     const { currentTransactionStartOffset: openOffset = -1 } = state ?? {};

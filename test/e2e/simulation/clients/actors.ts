@@ -19,6 +19,8 @@ import { appendRecord, newRecord, type SimulatedRecord, textAt, textOf, wholeBat
 const REQUEST_TIMEOUT_MS = 2000;
 const MAX_IN_FLIGHT = 3;
 const RESTART_EACH = 12;
+/** One in this many batches may be too large for its topic. */
+const LARGE_EACH = 20;
 const FETCH_MAX_WAIT_MS = 500;
 /** The pause between two fetches, so that a consumer reads several batches at once. */
 const FETCH_PAUSE_MS = 100;
@@ -56,6 +58,8 @@ export class Producer {
   readonly topic: string;
   readonly partition: number;
   readonly #maxPauseMs: number;
+  /** Old clients send no timestamps. A broker forgets such a producer at once, so it writes only to short-lived topics. */
+  readonly #hasTimestamps: boolean;
   #producerId = -1;
   #producerEpoch = -1;
   #nextSequence = 0;
@@ -72,6 +76,7 @@ export class Producer {
     this.topic = topic;
     this.partition = partition;
     this.#maxPauseMs = pick(context.cluster.random, [300, 300, 1000]);
+    this.#hasTimestamps = context.cluster.random.int(2) === 0;
   }
 
   start(): void {
@@ -130,7 +135,7 @@ export class Producer {
 
   #enqueue(): void {
     const { random } = this.#context.cluster;
-    const count = 1 + random.int(3);
+    const count = 1 + random.int(random.int(LARGE_EACH) === 0 ? 24 : 3);
     const baseSequence = this.#nextSequence;
     const records = Array.from({ length: count }, (_, i) =>
       newRecord(this.name, this.partition, baseSequence + i, random),
@@ -165,7 +170,8 @@ export class Producer {
     if (topicId === undefined) return;
     sent.isInFlight = true;
     const builder = new BatchBuilder();
-    for (const record of sent.records) appendRecord(builder, client.clock.nowMs(), record);
+    const hasTimestamps = this.#hasTimestamps || !this.#context.oracle.isShortLived(topicId, this.partition);
+    for (const record of sent.records) appendRecord(builder, hasTimestamps ? client.clock.nowMs() : -1, record);
     const records = builder.finish({
       producerId: this.#producerId,
       producerEpoch: this.#producerEpoch,
@@ -214,11 +220,19 @@ export class Producer {
       );
     } else {
       cluster.trace(`${this.name} ${sent.baseSequence}: ${errorName}`);
+      if (errorName === 'MESSAGE_TOO_LARGE') this.#split(sent);
       this.#retryLater();
       return;
     }
     while (this.#queue[0]?.isDone === true) this.#queue.shift();
     this.#send();
+  }
+
+  #split(sent: QueuedBatch): void {
+    const half = sent.records.length >> 1;
+    const first = { ...sent, records: sent.records.slice(0, half) };
+    const second = { ...sent, baseSequence: sent.baseSequence + half, records: sent.records.slice(half) };
+    this.#queue = this.#queue.flatMap((queued) => (queued === sent ? [first, second] : queued));
   }
 
   // Kafka's producer snapshots hold only the last batch of each producer. After a restart, the leader does not recognise

@@ -70,6 +70,10 @@ const SHORT_LIVED_CONFIGS: readonly (readonly Config[])[] = [
     { name: 'cleanup.policy', value: 'compact,delete' },
   ],
 ];
+const DEFAULT_CONFIGS: readonly Config[] = [
+  { name: 'retention.bytes', value: '-1' },
+  { name: 'max.message.bytes', value: '500' },
+];
 const MIN_VOTERS = 2;
 /** A few times the rate of the producers, so that a throttled replica catches up. */
 const THROTTLE_BYTES_PER_SECOND = '10000';
@@ -163,7 +167,8 @@ export class Administrator {
 
   /** Creates a topic. `created` is called with its id, if a response arrives. */
   create(name: string, numPartitions: number, created: (topicId: string) => void): void {
-    const configs = this.#configsOf(name);
+    const own = this.#configsOf(name);
+    const configs = [...DEFAULT_CONFIGS.filter((each) => !own.some(({ name }) => name === each.name)), ...own];
     if (configs.some(({ value }) => value.includes('compact'))) this.#options.oracle.compact(name);
     const topics = [{ name, numPartitions, replicationFactor: -1, assignments: [], configs }];
     const body = { topics, timeoutMs: TIMEOUT_MS };

@@ -75,7 +75,10 @@ export class GroupTopics {
   async grow(client: SimulatedClient, name: string, count: number): Promise<void> {
     while (this.of([name]).length < count) {
       if (this.of([name]).length === 0) {
-        const configs = [{ name: 'cleanup.policy', value: 'delete' }];
+        const configs = [
+          { name: 'cleanup.policy', value: 'delete' },
+          { name: 'retention.bytes', value: '-1' },
+        ];
         const topics = [{ name, numPartitions: count, replicationFactor: -1, configs }];
         await client.request(client.anyNode(), createTopicsRequest, createTopicsResponse, {
           topics,
