@@ -404,4 +404,28 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: '    this.#index();\n    this.seal();\n    this.sync(true);',
     to: '    if (endPosition >= this.sizeBytes) this.#index();\n    this.seal();\n    this.sync(true);',
   },
+  {
+    name: "a first transaction of several batches hides its producer's later markers",
+    file: `${BROKER}/transactions/transaction-history.ts`,
+    from: '!hasEpoch && ',
+    to: '',
+  },
+  {
+    name: 'a damaged replica is emptied while its leader adds it to the ISR',
+    file: `${BROKER}/partitions/replication/lost-replicas.ts`,
+    from: '    if (!partition.isr.includes(this.#options.nodeId)) return true;\n',
+    to: '',
+  },
+  {
+    name: 'a replica that has lost its last segments after a clean stop leads',
+    file: `${BROKER}/partitions/replication/lost-replicas.ts`,
+    from: 'readableEndOf(partition) < log.logEndOffset',
+    to: 'false',
+  },
+  {
+    name: "a refreshed backup is damaged when it was taken before the cleaner's checkpoint",
+    file: `${LOG}/recovery/leftover-segments.ts`,
+    from: ' || (last.expectedOffset ?? Infinity) < last.firstOffset',
+    to: '',
+  },
 ];

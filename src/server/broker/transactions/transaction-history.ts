@@ -98,7 +98,7 @@ export function previousMarkerMs(
     const fromOffset = Math.max(log.logStartOffset, firstOffset - span);
     let markerMs = fromOffset === 0 ? Number.NEGATIVE_INFINITY : undefined;
     let nextOffset = fromOffset;
-    let hasGap = false;
+    let [hasGap, hasEpoch] = [false, false];
     for (const bytes of batchesOf(log, fromOffset, firstOffset + 1)) {
       if (batch.baseOffset(bytes, 0) > nextOffset) [hasGap, markerMs] = [true, undefined];
       nextOffset = batch.lastOffset(bytes, 0) + 1;
@@ -107,7 +107,8 @@ export function previousMarkerMs(
       if (batch.producerEpoch(bytes, 0) < producerEpoch) markerMs = Number.NEGATIVE_INFINITY;
       else if (batch.isControl(bytes, 0)) markerMs = batch.maxTimestamp(bytes, 0);
       // The producer has written to a deleted topic of the same name.
-      else if (markerMs === Number.NEGATIVE_INFINITY && batch.baseSequence(bytes, 0) > 0) return undefined;
+      else if (!hasEpoch && markerMs === Number.NEGATIVE_INFINITY && batch.baseSequence(bytes, 0) > 0) return undefined;
+      hasEpoch = batch.producerEpoch(bytes, 0) === producerEpoch;
     }
     if (markerMs !== undefined || hasGap || fromOffset === log.logStartOffset) return markerMs;
   }

@@ -102,6 +102,13 @@ export class CommittedPartition {
     return this.#records.get(offset)?.text;
   }
 
+  /** The committed batches of a producer between two offsets. */
+  batchesBy(producerId: number, from: number, to: number): Buffer[] {
+    const isWithin = ([offset, bytes]: [number, Buffer]): boolean =>
+      offset >= from && offset < to && batch.producerId(bytes, 0) === producerId;
+    return [...this.#batches].filter(isWithin).map(([, bytes]) => bytes);
+  }
+
   timestampAt(offset: number): number | undefined {
     return this.#records.get(offset)?.timestamp;
   }

@@ -56,22 +56,22 @@ function producerProblem(
     // A producer without timestamps has expired.
     if (producerId < 0 || batch.maxTimestamp(last, 0) < 0) continue;
     const state = states.get(producerId);
-    // Compaction removes the records of an aborted transaction. It is open again when a crash has taken its marker.
-    const { currentTransactionStartOffset: openOffset = -1 } = state ?? {};
-    if (
-      committed.isCompacted &&
-      openOffset > batch.lastOffset(last, 0) &&
-      committed.kindAt(openOffset) === 'aborted' &&
-      openOffset < log.logEndOffset
-    )
-      continue;
-    const isData = !batch.isControl(last, 0);
-    const hasSequence = isData && batch.baseSequence(last, 0) >= 0;
-    const isRight =
-      state?.producerEpoch === batch.producerEpoch(last, 0) &&
-      (!hasSequence || state.lastSequence === batch.baseSequence(last, 0) + batch.lastOffsetDelta(last, 0)) &&
-      state.currentTransactionStartOffset >= 0 === (isData && batch.isTransactional(last, 0));
-    if (!isRight) return `has the producer state ${JSON.stringify(state)} after ${describeBatch(last)}`;
+    const isStateAfter = (bytes: Buffer): boolean => {
+      const isData = !batch.isControl(bytes, 0);
+      const hasSequence = isData && batch.baseSequence(bytes, 0) >= 0;
+      return (
+        state?.producerEpoch === batch.producerEpoch(bytes, 0) &&
+        (!hasSequence || state.lastSequence === batch.baseSequence(bytes, 0) + batch.lastOffsetDelta(bytes, 0)) &&
+        state.currentTransactionStartOffset >= 0 === (isData && batch.isTransactional(bytes, 0))
+      );
+    };
+    if (isStateAfter(last)) continue;
+    // A batch that compaction has removed is the last one again when a crash takes its successors.
+    const removed = committed.isCompacted
+      ? committed.batchesBy(producerId, batch.baseOffset(last, 0), log.logEndOffset)
+      : [];
+    if (!removed.slice(-1).some(isStateAfter))
+      return `has the producer state ${JSON.stringify(state)} after ${describeBatch(last)}`;
   }
   return undefined;
 }

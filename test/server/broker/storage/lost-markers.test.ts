@@ -57,6 +57,20 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     ]);
   });
 
+  test('a marker is written again when the first transaction of its producer had several batches', async () => {
+    const it = await CorruptibleBroker.start(['t']);
+    const producer = await it.producer('x', version);
+    for (const values of [['a', 'b'], ['c'], ['open']]) {
+      const startMs = Date.now();
+      for (const value of values) await producer.write('t', value);
+      await until('the transaction has its own timestamp', () => Date.now() > startMs);
+      if (values[0] !== 'open') await producer.end(true);
+    }
+    await it.restart('kill', () => it.corrupt('cut', 't-0', 4));
+    await transact(it, 'commit3');
+    expect(await it.read('t')).toEqual({ values: ['a', 'b', 'c', 'commit3'], errors: new Map() });
+  });
+
   test('a transaction that is open at a kill can still commit', async () => {
     const it = await CorruptibleBroker.start(['t']);
     const producer = await transact(it, 'commit1', 'abort', 'open');
