@@ -244,7 +244,10 @@ export class RaftDriver {
     const core = this.#core;
     if (core.isShuttingDown) return NEVER;
     const mayJoin = core.controlState.isReconfigurable && core.options.canBecomeVoter && core.options.config.autoJoin;
-    if (mayJoin && core.nowMs >= state.updateVoterDeadlineMs) {
+    const { id } = core.leaderDestination(state);
+    // Only a fetch can find the successor of a leader that does not respond.
+    const hasFailed = core.requests.hasTimedOut(id) || core.requests.isBackingOff(id);
+    if (mayJoin && !hasFailed && core.nowMs >= state.updateVoterDeadlineMs) {
       const sent = this.#sendJoin(state);
       if (sent.isSent) this.#resetUpdateVoterTimer(state);
       return sent.waitMs;

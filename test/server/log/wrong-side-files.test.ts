@@ -315,6 +315,22 @@ test('a search by time finds a batch that was repaired after a recovery', () => 
   expect(broker.log.offsetForTimestamp(startMs + 15)?.offset).toBe(1);
 });
 
+test('a producer whose last batch was repaired after a recovery is known after the next one', () => {
+  const broker = new Broker();
+  for (const baseSequence of [0, 1]) broker.add('a=1', 0, { producerId: 1, producerEpoch: 0, baseSequence });
+  broker.add('b=2');
+  const bytes = Buffer.concat(broker.log.read(1, 1, 3, true).chunks);
+  broker.log.roll();
+  broker.add('c=3');
+  broker.kill();
+  broker.disk.flipBit(pathOf(0), bytes.length + BATCH_HEADER_SIZE, 0);
+  broker.start();
+  for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
+  broker.manager.close(1);
+  broker.start();
+  expect(broker.log.activeProducers()).toMatchObject([{ producerId: 1, lastSequence: 1 }]);
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

@@ -173,6 +173,15 @@ describe('adding a voter', () => {
     expect(quorum.clock.runUntil(isVoterAgain, 30_000)).toBe(true);
     expect(voterIds(leader)).toEqual([1, 2, 3, 4]);
   });
+
+  test('goes on with the next leader when the first one freezes before the node has joined', () => {
+    const { quorum, leader } = startedQuorum({ config: { autoJoin: true } });
+    const joiner = quorum.addNode(4, true);
+    quorum.start(4);
+    expect(quorum.clock.runUntil(() => joiner.raft?.status.voters.length === 3, 1000)).toBe(true);
+    quorum.network.isolate(leader.id, quorum.nodes.keys());
+    expect(quorum.clock.runUntil(() => joiner.raft?.status.isVoter === true, 60_000)).toBe(true);
+  });
 });
 
 describe('removing a voter', () => {

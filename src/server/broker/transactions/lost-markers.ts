@@ -161,7 +161,8 @@ export class LostMarkers {
     const isReplicated = registration.replicas.length > 1;
     // A corrupt range has its own in-doubt range, which a repair removes.
     const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
-    if (!log.corruptions.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUnknownOutcome(open);
+    if (!log.corruptions.some(({ firstOffset, mayBeCompacted }) => firstOffset >= coveredOffset && !mayBeCompacted))
+      log.markUnknownOutcome(open);
     if (this.#logManager.corruptionRegistry.save() && !isReplicated) this.#append(partition, open, false);
   }
 

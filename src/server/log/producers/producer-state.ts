@@ -341,6 +341,10 @@ export class ProducerStateManager {
     this.#loadEntries([...replayed.#producers.values()]);
     this.#unreplicated = replayed.#unreplicated;
     this.#markersKnownFrom = offset;
+    this.renewSnapshotsAfter(offset);
+  }
+
+  renewSnapshotsAfter(offset: number): void {
     this.#lastSnapshotOffset = offset;
     this.#removeSnapshots((other) => other > offset);
     this.takeSnapshot();

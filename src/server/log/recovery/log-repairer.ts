@@ -186,7 +186,10 @@ export class LogRepairer {
     const { producers, epochs } = this.#core;
     for (const bytes of batches) epochs.restore(batch.partitionLeaderEpoch(bytes, 0), batch.baseOffset(bytes, 0));
     if (batches.some((bytes) => batch.isTransactional(bytes, 0))) this.#replayFrom(segment.baseOffset);
-    else for (const bytes of batches) this.#restoreSequence(bytes);
+    else if (batches.some((bytes) => batch.hasProducerId(bytes, 0))) {
+      for (const bytes of batches) this.#restoreSequence(bytes);
+      producers.renewSnapshotsAfter(segment.baseOffset);
+    }
     producers.onHighWatermark(this.#core.highWatermark);
     this.#core.firstUnstableOffset = producers.firstUnstableOffset;
   }

@@ -1,8 +1,9 @@
 /** Goal: a transaction whose marker or index entry is lost gets its true outcome or an error, never that of the next transaction. */
-import { appendFileSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
 import { maxTimestamp } from '../../../../src/common/records/record-batch.ts';
+import { offsetFileName } from '../../../../src/server/log/segments/log-files.ts';
 import { batchPositions, CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
@@ -69,6 +70,19 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     await it.restart('kill', () => it.corrupt('cut', 't-0', 4));
     await transact(it, 'commit3');
     expect(await it.read('t')).toEqual({ values: ['a', 'b', 'c', 'commit3'], errors: new Map() });
+  });
+
+  test('a marker that is lost in a gap of a compacted topic does not turn a commit into an abort', async () => {
+    const it = await CorruptibleBroker.start(['t']);
+    const producer = await transact(it, 'commit1');
+    await producer.raw.untilMarkersWritten();
+    await it.stop('kill');
+    it.corrupt('cut', 't-0', 1);
+    for (const offset of [1, 2]) writeFileSync(it.path('t-0', offsetFileName(offset, '.log')), '');
+    for (const path of it.files('t-0', /index$/)) rmSync(path);
+    await it.start({ config: { 'log.cleanup.policy': 'compact' } });
+    const { values, errors } = await it.read('t');
+    expect([values, errors.get(0)]).toEqual([[], 'CORRUPT_MESSAGE']);
   });
 
   test('a transaction that is open at a kill can still commit', async () => {
