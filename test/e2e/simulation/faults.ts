@@ -105,6 +105,7 @@ export class Faults {
       () => network.changeConditions(),
       () => network.slowDownApis(),
       () => network.breakConnections(),
+      () => network.repeatOldRequests(),
     ];
     this.#kindsNeedingHealth = someOf(random, needingHealth, 0).slice(0, 3);
     const chosen = [

@@ -428,4 +428,22 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: ' || (last.expectedOffset ?? Infinity) < last.firstOffset',
     to: '',
   },
+  {
+    name: 'a controller that wants to join never looks for another leader',
+    file: 'src/server/raft/raft-driver.ts',
+    from: 'mayJoin && !hasFailed',
+    to: 'mayJoin',
+  },
+  {
+    name: 'the producer snapshots lack a repaired batch',
+    file: `${LOG}/recovery/log-repairer.ts`,
+    from: '      producers.renewSnapshotsAfter(segment.baseOffset);\n',
+    to: '',
+  },
+  {
+    name: 'a transaction whose marker is lost in a gap of a compacted topic aborts',
+    file: LOST_MARKERS,
+    from: ' && !mayBeCompacted',
+    to: '',
+  },
 ];

@@ -477,6 +477,7 @@ export class SimulatedCluster {
         }
         this.#observe(`${node.host} has closed`, () => this.observer?.stopping(node, false));
         clock.die();
+        node.disk.failure = undefined;
         node.wasKilled = false;
         node.isRunning = false;
         node.isReady = false;

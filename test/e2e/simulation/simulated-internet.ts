@@ -117,9 +117,12 @@ export class SimulatedSocket extends Duplex implements AcceptedStream {
   }
 
   // A request begins with its size and its API key. A response belongs to the last request of the other side.
-  #apiDelayMs({ chunks: [first] }: Segment): number {
+  #apiDelayMs({ chunks }: Segment): number {
     const isClient = this.localPort >= FIRST_EPHEMERAL_PORT;
-    if (isClient && first !== undefined) this.apiKey = first[5];
+    if (isClient && chunks[0] !== undefined) {
+      this.apiKey = chunks[0][5];
+      this.#network.onRequest?.(this, chunks);
+    }
     return this.#network.apiDelayMs(isClient ? this.apiKey : this.peer?.apiKey, isClient);
   }
 
@@ -246,6 +249,8 @@ export class SimulatedInternet {
   readonly #random: Random;
   conditions: LinkConditions = CALM_LINKS;
   slowApis: SlowApis | undefined;
+  /** Gets the bytes that a client sends at one moment. More may be added to them during that moment. */
+  onRequest: ((socket: SimulatedSocket, chunks: readonly Uint8Array[]) => void) | undefined;
   readonly #ports = new Map<string, BoundPort>();
   readonly #sockets = new Set<SimulatedSocket>();
   readonly #cuts = new Set<string>();

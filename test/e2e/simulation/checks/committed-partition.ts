@@ -13,7 +13,7 @@ const READ_BYTES = 1024 * 1024;
 /** A record of a transaction is open until its marker follows. Records outside transactions count as committed. */
 type RecordKind = Outcome | 'open' | 'marker';
 
-interface CommittedRecord {
+export interface CommittedRecord {
   kind: RecordKind;
   readonly key: string;
   readonly text: string;
@@ -174,9 +174,13 @@ export class CommittedPartition {
 
   /**
    * Describes a batch that a read_committed consumer of this replica would get wrong; undefined when there is none.
-   * @param decidedEnd a transaction whose marker came at or after this offset may have aborted instead
+   * @param mayShow tells whether a record may get another outcome than the one that its marker gave it
    */
-  wrongOutcome(log: PartitionLog, isDamaged = false, decidedEnd = Infinity): string | undefined {
+  wrongOutcome(
+    log: PartitionLog,
+    isDamaged = false,
+    mayShow?: (outcome: Outcome, record: CommittedRecord) => boolean,
+  ): string | undefined {
     if (this.#marked.size === 0) return undefined;
     const { logStartOffset } = log;
     // A damaged log may refuse the read, and the consumer stops at the damage.
@@ -185,8 +189,9 @@ export class CommittedPartition {
     const batches = batchesOf(log, logStartOffset, lastStableOffset, isDamaged ? lastStableOffset : logStartOffset);
     const records = Buffer.concat([...batches].map(([, bytes]) => bytes));
     for (const [bytes, outcome] of readCommitted(records, log.abortedTransactions(logStartOffset, lastStableOffset))) {
-      const { kind, markerOffset = 0 } = this.#records.get(batch.baseOffset(bytes, 0)) ?? {};
-      if (outcome === 'aborted' && markerOffset >= decidedEnd) continue;
+      const record = this.#records.get(batch.baseOffset(bytes, 0));
+      if (record !== undefined && mayShow?.(outcome, record)) continue;
+      const kind = record?.kind;
       if (kind !== outcome && kind !== 'open' && batch.recordCount(bytes, 0) > 0)
         return `shows ${describeBatch(bytes)} as ${outcome}, but it is ${kind}`;
     }

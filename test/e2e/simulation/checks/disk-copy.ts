@@ -39,6 +39,7 @@ export interface DiskCopyOptions {
   /** Only then are the files like those of a backup. */
   readonly isBetweenOperations: boolean;
   readonly hasWrittenAll: boolean;
+  readonly isPowerFailure: boolean;
   trace(line: string): void;
 }
 
@@ -156,7 +157,12 @@ export class DiskCopy {
       random,
       trace,
     } = this.#options;
-    const logger = { ...silentLogger, info: trace, warn: trace, error: trace };
+    const complaints: string[] = [];
+    const complain = (message: string): void => {
+      trace(message);
+      complaints.push(message);
+    };
+    const logger = { ...silentLogger, info: trace, warn: complain, error: complain };
     trace(`starts after ${this.#history.join(', ')}`);
     const manager = LogManager.open({
       directories: dataDirectories,
@@ -171,6 +177,11 @@ export class DiskCopy {
       manager.detectMissingRanges(log, () => committed.isCompacted);
       log.updateHighWatermark(end);
     }
+    // A kill between two system calls damages nothing.
+    const isOfExpected = (message: string): boolean =>
+      this.#options.expected.some(({ directory }) => message.includes(directory));
+    const complaint = this.#isIntact && !this.#options.isPowerFailure ? complaints.find(isOfExpected) : undefined;
+    if (complaint !== undefined) throw new Error(`after ${this.#history.join(', ')}: ${complaint}`);
     return manager;
   }
 

@@ -8,8 +8,9 @@ import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
 import { type ClusterOptions, SimulatedCluster, type SimulatedNode } from '../simulated-cluster.ts';
 import type { SimulatedFileSystem } from '../simulated-file-system.ts';
 import { Timeline, turn } from '../timeline.ts';
+import type { Outcome } from '../transactions/ledger.ts';
 import { TRANSACTION_TIMEOUT_MS } from '../transactions/requests.ts';
-import type { CommittedPartition } from './committed-partition.ts';
+import type { CommittedPartition, CommittedRecord } from './committed-partition.ts';
 import { afterPowerFailure, type KeptLog, keptLogProblem } from './durability.ts';
 import type { PartitionOracle } from './oracle.ts';
 
@@ -22,6 +23,8 @@ interface Copy {
   readonly atMs: number;
   readonly skewMs: number;
   readonly keptLogs: readonly KeptLog[];
+  /** False after compaction, deletion or a jump of the clock. Without KIP-890, a lost marker may then be missed (docs/reference/storage-damage.md). */
+  readonly hasHistory: boolean;
 }
 
 export class LoneRestarts {
@@ -29,6 +32,7 @@ export class LoneRestarts {
   readonly #oracle: PartitionOracle;
   readonly #random: Random;
   readonly #copies: Copy[] = [];
+  #hasClockJumped = false;
   /** For each end offset of `__transaction_state`, the ends of all partitions before its next record. Their markers were decided. */
   readonly #decided = new Map<number, ReadonlyMap<CommittedPartition, number>>();
 
@@ -46,6 +50,7 @@ export class LoneRestarts {
   observe(): void {
     const { nodes, clock } = this.#cluster;
     const [node] = nodes;
+    this.#hasClockJumped ||= node?.clock.skewMs !== 0;
     if (nodes.length > 1 || !node?.isReady || node.clock.isDead || !node.hasWrittenAll || this.count >= MAX_COPIES)
       return;
     const ends = [...this.#oracle.partitions].map((committed) => [committed, committed.endOffset] as const);
@@ -54,7 +59,10 @@ export class LoneRestarts {
     const disk = node.disk.copy(clock, this.#random, true);
     const atMs = clock.monotonicMs();
     const skewMs = node.clock.latestMs - clock.nowMs() + Math.ceil(atMs);
-    this.#copies.push({ disk, atMs, skewMs, keptLogs: this.#oracle.keptLogsOf(node) });
+    const keptLogs = this.#oracle.keptLogsOf(node);
+    const hasHistory =
+      node.disk.swapCounts.size === 0 && keptLogs.every(({ start }) => start === 0) && !this.#hasClockJumped;
+    this.#copies.push({ disk, atMs, skewMs, keptLogs, hasHistory });
   }
 
   /** Throws an Error at a violation. The cluster of the seed must have ended. */
@@ -71,7 +79,11 @@ export class LoneRestarts {
     }
   }
 
-  async #restart(cluster: SimulatedCluster, node: SimulatedNode, { disk, skewMs, keptLogs }: Copy): Promise<void> {
+  async #restart(
+    cluster: SimulatedCluster,
+    node: SimulatedNode,
+    { disk, skewMs, keptLogs, hasHistory }: Copy,
+  ): Promise<void> {
     const logOf = ({ topic, partition }: KeptLog): PartitionLog | undefined =>
       node.server?.internals.logManager.get(topic, partition);
     const report = (kept: KeptLog, problem: string | undefined): void => {
@@ -97,7 +109,11 @@ export class LoneRestarts {
     for (const kept of keptLogs) {
       const log = logOf(kept);
       if (log === undefined || kept.committed.isDoomed) continue;
-      report(kept, kept.committed.wrongOutcome(log, true, decided?.get(kept.committed) ?? 0));
+      const decidedEnd = decided?.get(kept.committed) ?? 0;
+      const mayShow = (outcome: Outcome, { text, markerOffset = 0 }: CommittedRecord): boolean =>
+        (outcome === 'aborted' && markerOffset >= decidedEnd) ||
+        (!hasHistory && !this.#oracle.transactions.hasOwnEpoch(text));
+      report(kept, kept.committed.wrongOutcome(log, true, mayShow));
     }
   }
 }

@@ -132,7 +132,9 @@ export class MetadataOracle {
           const newcomer = isNewest
             ? after.isr.find((id) => !before.isr.includes(id) && id !== after.leader)
             : undefined;
+          const hasFencedLeader = after.leader >= 0 && image.brokers.get(after.leader)?.fenced !== false;
           const what =
+            (hasFencedLeader ? `its leader ${after.leader} is fenced` : undefined) ??
             problemOf(before, after) ??
             (newcomer === undefined ? undefined : this.#newcomerProblem(image, topicId, partition, newcomer));
           if (what !== undefined) this.#cluster.fail(`${node.host}: ${topicId}-${partition}: ${what}`, undefined);

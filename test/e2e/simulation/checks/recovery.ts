@@ -103,6 +103,6 @@ export class RecoveryCheck {
     const trace = (line: string): void => this.#cluster.trace(`copy of ${host}: ${line}`);
     this.count++;
     const options = { broker, clock, random: this.#random, expected, cause, trace };
-    new DiskCopy({ ...options, isBetweenOperations, hasWrittenAll: node.hasWrittenAll }).run();
+    new DiskCopy({ ...options, isBetweenOperations, isPowerFailure, hasWrittenAll: node.hasWrittenAll }).run();
   }
 }

@@ -494,7 +494,7 @@ export class Administrator {
   checkSettled(): void {
     for (const { host, id, server } of this.#cluster.nodes) {
       if (server === undefined) throw new Error(`${host} is down`);
-      const { loader, replicaManager } = server.internals;
+      const { loader, replicaManager, logManager } = server.internals;
       for (const { name, topicId, isDoomed, isGone } of this.#topics) {
         const isKnown = loader.image.topicById(topicId) !== undefined;
         if (!isDoomed && !isKnown) throw new Error(`the topic ${name} was created, but ${host} does not know it`);
@@ -504,10 +504,10 @@ export class Administrator {
       const reported = server.view.storageCorruption().find(({ failsFetches }) => failsFetches);
       if (reported !== undefined)
         throw new Error(`${host} still reports ${JSON.stringify({ ...reported, log: undefined })}`);
-      for (const partition of replicaManager.partitions()) {
-        const registration = loader.image.topicById(partition.topicId)?.partitions[partition.partition];
+      for (const { topic, topicId, partition } of [...replicaManager.partitions(), ...logManager.logs()]) {
+        const registration = loader.image.topicById(topicId ?? '')?.partitions[partition];
         if (registration?.replicas.includes(id) !== true)
-          throw new Error(`${host} has ${partition}, but is not one of its replicas`);
+          throw new Error(`${host} has ${topic}-${partition}, but is not one of its replicas`);
       }
     }
   }

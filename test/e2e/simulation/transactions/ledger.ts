@@ -49,6 +49,8 @@ export class TransactionLedger {
   readonly #byRecord = new Map<string, Transaction>();
   /** The reason why a record must not get into a log, by its text. */
   readonly #forbidden = new Map<string, string>();
+  /** The records of transactions with the protocol of KIP-890. */
+  readonly #withOwnEpoch = new Set<string>();
   /** The highest epoch that a response named, by producer id. */
   readonly #epochs = new Map<number, number>();
   readonly counts = { ...NO_TRANSACTION_COUNTS };
@@ -77,13 +79,22 @@ export class TransactionLedger {
   }
 
   /** Notes a record before it is sent for the first time. */
-  add(transaction: Transaction, text: string, { producerId, producerEpoch }: ProducerIdAndEpoch): void {
+  add(
+    transaction: Transaction,
+    text: string,
+    { producerId, producerEpoch, isOldProtocol }: ProducerIdAndEpoch & { isOldProtocol: boolean },
+  ): void {
+    if (!isOldProtocol) this.#withOwnEpoch.add(text);
     transaction.unmarked.add(text);
     this.#byRecord.set(text, transaction);
     const newestEpoch = this.#epochs.get(producerId) ?? 0;
     if (producerEpoch >= newestEpoch) return;
     this.counts.fencedRecords++;
     this.#forbidden.set(text, `epoch ${newestEpoch} had fenced its epoch ${producerEpoch}`);
+  }
+
+  hasOwnEpoch(text: string): boolean {
+    return this.#withOwnEpoch.has(text);
   }
 
   /** Notes that a record is in a log, below the high watermark. */
