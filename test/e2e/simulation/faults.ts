@@ -190,9 +190,11 @@ export class Faults {
     // Such a replica is in the ISR for a moment, to hand the partition over.
     if (node.server.view.lostReplicas().some(({ state }) => state === 'waiting' || state === 'copying')) return;
     const replicated = newestPartitions(this.#cluster).filter(({ replicas }) => replicas.includes(node.id));
-    if (replicated.every(({ isr }) => isr.includes(node.id)) && !this.#options.oracle.hasDamage) {
-      this.#forgetful = undefined;
-    }
+    // A reassignment may have taken the damaged replica away.
+    const hasDamage = [...node.server.internals.replicaManager.partitions()].some(
+      ({ topicId, partition }) => this.#options.oracle.committed(topicId, partition).damage !== undefined,
+    );
+    if (replicated.every(({ isr }) => isr.includes(node.id)) && !hasDamage) this.#forgetful = undefined;
   }
 
   #any(): SimulatedNode | undefined {

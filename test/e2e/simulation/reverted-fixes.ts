@@ -180,7 +180,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a new replica of a compacted log continues with another leader, and misses its tombstones',
     file: `${BROKER}/partitions/partition.ts`,
-    from: "    if (this.log.config.cleanupPolicy.includes('compact')) return false;\n",
+    from: '    if (this.isOrWasCompacted) return false;\n',
     to: '',
   },
   // 51154c448
@@ -305,7 +305,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a compacted replica with a gap continues before that gap',
     file: `${BROKER}/partitions/partition.ts`,
-    from: "first?.kind === 'missing' &&",
+    from: 'first !== undefined &&',
     to: 'false &&',
   },
   {
@@ -445,5 +445,17 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: LOST_MARKERS,
     from: ' && !mayBeCompacted',
     to: '',
+  },
+  {
+    name: 'a deleted key comes back after compaction was turned off',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: ' || cleanerCheckpoint !== undefined',
+    to: '',
+  },
+  {
+    name: 'stray bytes at the end of an idle log are never repaired',
+    file: `${BROKER}/partitions/replication/corruption-repair.ts`,
+    from: 'else if (replacement.isComplete ||',
+    to: 'else if ((replacement.isComplete && replacement.nextOffset > before) ||',
   },
 ];

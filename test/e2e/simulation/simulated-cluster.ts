@@ -464,7 +464,7 @@ export class SimulatedCluster {
   /** Stops a process cleanly, which takes a while. */
   close(node: SimulatedNode): void {
     const { server, clock } = node;
-    if (server === undefined || node.isClosing || clock.isPaused) return;
+    if (server === undefined || node.isClosing) return;
     node.isClosing = true;
     this.trace(`${node.host} closes`);
     server.close().then(

@@ -174,6 +174,11 @@ export class Partition {
     attempt(() => (this.log.isIncomplete = false));
   }
 
+  get isOrWasCompacted(): boolean {
+    const { config, cleanerCheckpoint, isIncomplete } = this.log;
+    return config.cleanupPolicy.includes('compact') || cleanerCheckpoint !== undefined || isIncomplete;
+  }
+
   /**
    * False when this incomplete replica of a compacted log must {@link startOver}, because all its records must come from one leader.
    * That leader may have removed tombstones and markers, whose records this log, or that of another leader, still has.
@@ -181,7 +186,7 @@ export class Partition {
   prepareFetch(): boolean {
     const { leader } = this.#registration;
     if (this.#sourceId === leader || !(this.#isCopying || this.#environment.hasLostRecords(this))) return true;
-    if (this.log.config.cleanupPolicy.includes('compact')) return false;
+    if (this.isOrWasCompacted) return false;
     this.#sourceId = leader;
     return true;
   }
@@ -215,13 +220,13 @@ export class Partition {
   // Removes corrupt records and all that follow, so that the leader sends them again. This must happen before the first
   // fetch of an epoch, which can add the replica to the ISR with everything before its log end. A replica in the ISR or ELR keeps its
   // records, because it may have to lead at any time. Corruption below the high watermark is repaired in place.
-  // A compacted log with missing records starts over instead.
+  // A compacted log starts over instead.
   #truncateAtCorruption(): void {
     const { leader, isr, elr } = this.#registration;
     if (leader < 0 || isr.includes(this.#environment.nodeId) || elr.includes(this.#environment.nodeId)) return;
     const { corruptions, highWatermark } = this.log;
     const first = corruptions.find(({ kind, nextOffset }) => kind === 'missing' || nextOffset > highWatermark);
-    if (first?.kind === 'missing' && this.log.config.cleanupPolicy.includes('compact')) {
+    if (first !== undefined && this.isOrWasCompacted) {
       this.#isCopying = true;
       this.#sourceId = undefined;
     } else if (first !== undefined) this.log.truncateTo(first.firstOffset);

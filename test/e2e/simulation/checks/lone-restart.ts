@@ -33,6 +33,8 @@ export class LoneRestarts {
   readonly #random: Random;
   readonly #copies: Copy[] = [];
   #hasClockJumped = false;
+  /** A transaction from the future would not time out. */
+  #maxSkewMs = 0;
   /** For each end offset of `__transaction_state`, the ends of all partitions before its next record. Their markers were decided. */
   readonly #decided = new Map<number, ReadonlyMap<CommittedPartition, number>>();
 
@@ -51,6 +53,7 @@ export class LoneRestarts {
     const { nodes, clock } = this.#cluster;
     const [node] = nodes;
     this.#hasClockJumped ||= node?.clock.skewMs !== 0;
+    this.#maxSkewMs = Math.max(this.#maxSkewMs, node?.clock.skewMs ?? 0);
     if (nodes.length > 1 || !node?.isReady || node.clock.isDead || !node.hasWrittenAll || this.count >= MAX_COPIES)
       return;
     const ends = [...this.#oracle.partitions].map((committed) => [committed, committed.endOffset] as const);
@@ -58,7 +61,7 @@ export class LoneRestarts {
     if (this.#random.int(EVENTS_PER_COPY) > 0) return;
     const disk = node.disk.copy(clock, this.#random, true);
     const atMs = clock.monotonicMs();
-    const skewMs = node.clock.latestMs - clock.nowMs() + Math.ceil(atMs);
+    const skewMs = this.#maxSkewMs + Math.ceil(atMs);
     const keptLogs = this.#oracle.keptLogsOf(node);
     const hasHistory =
       node.disk.swapCounts.size === 0 && keptLogs.every(({ start }) => start === 0) && !this.#hasClockJumped;

@@ -56,10 +56,14 @@ class ReplacementBatches {
 }
 
 /** True when one replica may have compacted the range further than the other. A record of one could then miss its tombstone or marker. */
-function mayMixCompactions({ log }: Partition, corruption: LogCorruption, { sizeBytes }: ReplacementBatches): boolean {
+function mayMixCompactions(
+  partition: Partition,
+  corruption: LogCorruption,
+  { sizeBytes }: ReplacementBatches,
+): boolean {
+  const { kind, firstOffset, nextOffset } = corruption;
   return (
-    log.config.cleanupPolicy.includes('compact') &&
-    (corruption.kind === 'missing' || sizeBytes !== corruption.sizeBytes)
+    partition.isOrWasCompacted && firstOffset < nextOffset && (kind === 'missing' || sizeBytes !== corruption.sizeBytes)
   );
 }
 
@@ -193,9 +197,9 @@ export class CorruptionRepair {
       if (data?.errorCode === ErrorCode.NONE) replacement.add(data.records ?? EMPTY_BUFFER);
       if (data === undefined) done(error?.message ?? 'the answer is empty');
       else if (data.errorCode !== ErrorCode.NONE) done(errorNameOf(data.errorCode));
-      else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
       else if (replacement.isComplete || replacement.sizeBytes >= tunable('repairBytesPerStep', MAX_BUFFERED_BYTES))
         done(undefined);
+      else if (replacement.nextOffset === before) done(`it has nothing at offset ${before}`);
       else this.#fetch(reader, replacement, done);
     });
   }

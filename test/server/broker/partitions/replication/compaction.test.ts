@@ -1,8 +1,9 @@
 /** Goal: the cleaners keep tombstones and transaction markers until every replica has them, and remove them afterwards. */
+import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
-import { MAGIC_AT } from '../../../../../src/common/records/record-batch.ts';
+import { BATCH_HEADER_SIZE, batchSizeBytes, MAGIC_AT } from '../../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
 import { operationBit } from '../../../../../src/common/security/acls/authorizer.ts';
 import { logOperations } from '../../../../../src/server/broker/force/log-operations.ts';
@@ -519,4 +520,54 @@ test('a leader that has lost its last segment after a clean stop leaves the part
     cluster.disk(1).remove(`${log.directory}/${offsetFileName(1, suffix)}`);
   cluster.start(1, 2);
   expect((await cluster.untilLed()).id).toBe(2);
+});
+
+test('a repair brings no deleted key back after compaction was turned off', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(2);
+  const { log } = cluster.get(2).partition();
+  for (const { logManager } of cluster.alive)
+    for (const each of logManager.logs()) each.updateConfig({ ...each.config, cleanupPolicy: ['delete'] });
+  cluster.logConfig = {};
+  const { partitionEpoch } = cluster.registration();
+  damage(cluster, 2, 0);
+  await cluster.until('the damage is gone', () => log.corruptions.length === 0);
+  await cluster.until('it was rebuilt', () => cluster.registration().partitionEpoch > partitionEpoch);
+  await cluster.untilInSync(2);
+  expect(cluster.recordsOn(2)).toEqual(cluster.recordsOn(1));
+});
+
+test('a compacted replica with damage above its high watermark misses no tombstone', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(1);
+  const { directory } = cluster.get(2).partition().log;
+  cluster.kill(2);
+  await cluster.untilInSync(1);
+  for (const name of ['replication', 'recovery-point'])
+    cluster.disk(2).remove(`${dirname(directory)}/${name}-offset-checkpoint`);
+  const path = `${directory}/${offsetFileName(0, '.log')}`;
+  cluster.disk(2).flipBit(path, batchSizeBytes(cluster.disk(2).readFile(path), 0) + BATCH_HEADER_SIZE, 0);
+  cluster.start(2);
+  await cluster.untilInSync(2);
+  expect(cluster.recordsOn(2)).toEqual(CLEAN);
+});
+
+test('stray bytes between two segments are removed while the partition is idle', async () => {
+  const cluster = new ReplicaCluster();
+  onTestFinished(() => cluster.close());
+  await cluster.withTopic([[1, 2]]);
+  const produced = cluster.produce(await cluster.untilLed(), ['a']);
+  await cluster.until('it is acknowledged', () => produced.outcome === 'NONE');
+  await cluster.run(CLEANING_MS);
+  const { log } = cluster.get(2).partition();
+  log.roll();
+  cluster.get(2).logManager.close(1);
+  cluster.kill(2);
+  await cluster.untilInSync(1);
+  const path = `${log.directory}/${offsetFileName(0, '.log')}`;
+  const bytes = cluster.disk(2).readFile(path);
+  cluster.disk(2).writeFileAtomically(path, Buffer.concat([bytes, Buffer.alloc(50, 1)]));
+  cluster.start(2);
+  await cluster.untilInSync(2);
+  await cluster.until('they are gone', () => cluster.disk(2).fileSizeBytes(path) === bytes.length);
 });
