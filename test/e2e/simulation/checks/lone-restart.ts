@@ -103,9 +103,9 @@ export class LoneRestarts {
     node.clock.skewMs = skewMs;
     cluster.start(node);
     await turn();
-    // A transaction in a damaged log stays open until an operator ends it.
+    // After damage in its log or in that of its coordinator, a transaction may stay open until an operator ends it.
     const isOpen = (log: PartitionLog | undefined): boolean =>
-      log?.corruptions.length === 0 && log.lastStableOffset < log.logEndOffset;
+      log?.corruptions.length === 0 && !stateLogOf(node)?.corruptions.length && log.lastStableOffset < log.logEndOffset;
     const describe = (): string => keptLogs.flatMap((kept) => (isOpen(logOf(kept)) ? kept.topic : [])).join();
     const time = new Timeline(cluster, () => {}, describe);
     await time.until(() => node.isReady && describe() === '', LIMIT_MS, 'transactions stay open');

@@ -33,7 +33,7 @@ export class Promptness {
   }
 
   #staysTooLong(
-    { clock, server }: SimulatedNode,
+    { clock, server, isClosing }: SimulatedNode,
     { log }: Partition,
     leadership: Leadership,
     follower: ReplicaState,
@@ -42,6 +42,7 @@ export class Promptness {
     const isOverdue =
       !follower.isCaughtUp(log.logEndOffset, clock.nowMs(), maxLagMs) &&
       !clock.isPaused &&
+      !isClosing &&
       leadership.isr.includes(follower.brokerId) &&
       !leadership.isChangingIsr;
     const known = this.#overdue.get(follower);
