@@ -87,6 +87,9 @@ function hasConsistentLeader(core: RaftCore, epoch: number, leaderId: number | u
   return epoch !== state.epoch || state.leaderId === undefined || state.leaderId === leaderId;
 }
 
+/** A leader that has lost its metadata log is contradicted by every response, until the others elect a new one. */
+const lastContradictions = new WeakMap<RaftCore, string>();
+
 /** Applies the epoch and leader of a message. Returns false when they contradict the known leader of the epoch. */
 export function maybeTransition(
   core: RaftCore,
@@ -98,9 +101,9 @@ export function maybeTransition(
   if (epoch < state.epoch) return true;
   if (epoch > MAX_EPOCH) return false;
   if (!hasConsistentLeader(core, epoch, leaderId)) {
-    core.options.logger.error(
-      `a peer names node ${leaderId} as the leader of epoch ${epoch}, but here it is ${state.leaderId ?? 'unknown'} in epoch ${state.epoch}`,
-    );
+    const message = `a peer names node ${leaderId} as the leader of epoch ${epoch}, but here it is ${state.leaderId ?? 'unknown'} in epoch ${state.epoch}`;
+    if (lastContradictions.get(core) !== message) core.options.logger.error(message);
+    lastContradictions.set(core, message);
     return false;
   }
   const canFollow = leaderId !== undefined && leaderId !== core.localKey.id && core.canReach(endpoints);

@@ -371,8 +371,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a log that is emptied loses its oldest segments first',
     file: `${LOG}/segments/segment-list.ts`,
-    from: 'removed.toReversed()',
-    to: 'removed',
+    from: 'removed.toReversed(), delayMs);\n    this.#push',
+    to: 'removed, delayMs);\n    this.#push',
   },
   {
     name: 'a producer snapshot from before a compaction keeps a transaction open',

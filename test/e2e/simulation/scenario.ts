@@ -273,7 +273,8 @@ class Scenario {
   }
 
   async #outage(): Promise<void> {
-    const isWell = (): boolean => this.#faults.restoreNodes() && this.#administrator.unsettled === undefined;
+    const isWell = (): boolean =>
+      this.#faults.restoreNodes() && !this.#faults.isRecovering && this.#administrator.unsettled === undefined;
     await this.#time.until(isWell, SETTLE_LIMIT_MS, 'the cluster does not settle');
     const context = { cluster: this.#cluster, oracle: this.#partitions, time: this.#time };
     const unregister = (node: SimulatedNode): void => this.#administrator.unregister(node);

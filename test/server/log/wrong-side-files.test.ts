@@ -331,6 +331,25 @@ test('a producer whose last batch was repaired after a recovery is known after t
   expect(broker.log.activeProducers()).toMatchObject([{ producerId: 1, lastSequence: 1 }]);
 });
 
+test('a kill at any step of a truncation leaves no gap', () => {
+  const broker = new Broker();
+  for (const records of ['a=1 b=2', 'c=3', 'd=4']) {
+    broker.add(records);
+    broker.log.roll();
+  }
+  const copies: SimulatedFileSystem[] = [];
+  broker.disk.onStep = () => void copies.push(broker.disk.copy(broker.clock, seededRandom(1), false));
+  broker.log.truncateTo(1);
+  broker.disk.onStep = undefined;
+  expect(copies.length).toBeGreaterThan(3);
+  for (const copy of copies) {
+    broker.kill();
+    broker.disk.restore(copy);
+    broker.start();
+    expect(broker.log.corruptions).toEqual([]);
+  }
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

@@ -212,6 +212,16 @@ describe('three voters', () => {
     expect([...quorum.node(id).listener.values.values()]).toEqual(['a']);
   });
 
+  test('contradict a leader that has lost its disk, which logs that once', () => {
+    const messages: string[] = [];
+    const { quorum, leader } = startedQuorum({ logger: (_, message) => messages.push(message) });
+    quorum.kill(leader.id);
+    quorum.replaceDisk(leader.id);
+    quorum.start(leader.id);
+    quorum.clock.runFor(1000);
+    expect(messages.filter((message) => message.includes('a peer names node'))).toHaveLength(1);
+  });
+
   // Goal: nodes without a leader do not waste processor time by asking each other for the leader.
   test('look for a leader no more often than the retry back-off allows', () => {
     const quorum = new Quorum({ seed: 3, voters: 3, config: { electionTimeoutMs: 10_000 } });

@@ -282,9 +282,11 @@ export class SegmentList {
     // A segment that starts exactly at `offset` is kept, but becomes empty.
     const removed = this.#segments.splice(keep);
     this.#active = this.#segments.at(-1) ?? this.#active;
+    this.#updateSizeAndLinks();
+    // The log gets shorter from its end, so that a kill leaves no gap.
+    this.#asyncDelete(removed.toReversed(), delayMs);
     const endOffset = this.#active.truncateTo(offset, this.#environment.clock.nowMs());
     this.#updateSizeAndLinks();
-    this.#asyncDelete(removed, delayMs);
     return { endOffset, removed };
   }
 

@@ -177,9 +177,10 @@ export class DiskCopy {
       manager.detectMissingRanges(log, () => committed.isCompacted);
       log.updateHighWatermark(end);
     }
-    // A kill between two system calls damages nothing. It can leave an empty producer snapshot.
+    // A kill between two system calls damages nothing. It can leave an empty producer snapshot, or a checkpoint from before a truncation.
     const isOfExpected = (message: string): boolean =>
-      !message.includes('.snapshot') && this.#options.expected.some(({ directory }) => message.includes(directory));
+      !/\.snapshot|was synced up to/.test(message) &&
+      this.#options.expected.some(({ directory }) => message.includes(directory));
     const complaint = this.#isIntact && !this.#options.isPowerFailure ? complaints.find(isOfExpected) : undefined;
     if (complaint !== undefined) throw new Error(`after ${this.#history.join(', ')}: ${complaint}`);
     return manager;

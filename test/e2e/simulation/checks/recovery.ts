@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../../../src/common/base/random.ts';
 import { allDataDirs } from '../../../../src/server/broker/config/node-config.ts';
+import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
 import { pick } from '../plan.ts';
 import { SimulatedClock } from '../simulated-clock.ts';
 import type { SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
@@ -25,6 +26,18 @@ interface PendingCopy {
   readonly keptLogs: readonly KeptLog[];
 }
 
+interface Backup {
+  readonly disk: SimulatedFileSystem;
+  /** The last epoch and the end offset of each log. */
+  readonly ends: ReadonlyMap<string, readonly [epoch: number, offset: number]>;
+}
+
+/** Records that were truncated come back unnoticed when compaction has removed those that replaced them. */
+function hasLostTrackOf({ ends }: Backup, log: PartitionLog): boolean {
+  const [epoch = -1, offset = 0] = ends.get(log.topicPartition) ?? [];
+  return log.cleanerCheckpoint !== undefined && (log.endOffsetForEpoch(epoch)?.endOffset ?? offset) < offset;
+}
+
 export class RecoveryCheck {
   /** The number of copies that were recovered. */
   count = 0;
@@ -32,7 +45,7 @@ export class RecoveryCheck {
   readonly #oracle: PartitionOracle;
   readonly #random: Random;
   readonly #pending = new Map<SimulatedNode, PendingCopy>();
-  readonly #backups = new Map<SimulatedNode, SimulatedFileSystem>();
+  readonly #backups = new Map<SimulatedNode, Backup>();
   readonly #eventsPerCopy: number;
 
   constructor(cluster: SimulatedCluster, oracle: PartitionOracle) {
@@ -72,7 +85,7 @@ export class RecoveryCheck {
       if (node.isBroker && this.#random.int(this.#eventsPerCopy) === 0) this.#copy(node);
       // A log that is copied anew gets other segments. Mixed with the former ones, they are rightly reported as damage.
       for (const log of this.#backups.has(node) ? (node.server?.internals.logManager.logs() ?? []) : [])
-        if (log.isIncomplete || (log.logEndOffset === 0 && this.#backups.get(node)?.exists(log.directory)))
+        if (log.isIncomplete || (log.logEndOffset === 0 && this.#backups.get(node)?.disk.exists(log.directory)))
           this.#backups.delete(node);
     }
     for (const [node, pending] of this.#pending) this.#recover(node, pending);
@@ -96,8 +109,13 @@ export class RecoveryCheck {
       return promised.end > promised.start ? { ...later, ...promised } : [];
     });
     const isBetweenOperations = step === undefined && !isPowerFailure;
-    const backup = this.#backups.get(node) ?? disk;
-    if (isBetweenOperations) this.#backups.set(node, disk.copy(clock, this.#random, false));
+    const logs = [...server.internals.logManager.logs()];
+    const last = this.#backups.get(node);
+    const backup = last === undefined || logs.some((log) => hasLostTrackOf(last, log)) ? disk : last.disk;
+    if (isBetweenOperations) {
+      const ends = new Map(logs.map((log) => [log.topicPartition, [log.latestEpoch ?? -1, log.logEndOffset] as const]));
+      this.#backups.set(node, { disk: disk.copy(clock, this.#random, false), ends });
+    }
     const cause = `a ${isPowerFailure ? 'power failure' : 'kill'} of a copy of ${host}${step === undefined ? '' : ` before a change of ${step}`}`;
     const broker = { disk, backup, dataDirectories: allDataDirs(server.node) };
     const trace = (line: string): void => this.#cluster.trace(`copy of ${host}: ${line}`);
