@@ -2,7 +2,7 @@ import { randomUuid } from '../../../src/common/base/random.ts';
 import type { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
-import { damageMetadata, loseRecords } from './file-damage.ts';
+import { damageMetadata, loseMiddleSegment, loseRecords } from './file-damage.ts';
 import { flipBitOf } from './flipped-bit.ts';
 import { NetworkFaults } from './network-faults.ts';
 import { pick, someOf } from './plan.ts';
@@ -373,7 +373,7 @@ export class Faults {
     // A start reads only the active segment. Damage in a sealed segment must be found later, above all by the cleaner.
     const sealed = partitions.filter(({ log }) => log.hasSealedSegments);
     const compacted = sealed.filter(({ log }) => log.config.cleanupPolicy.includes('compact'));
-    const mayBeAny = this.#cluster.random.int(3) === 0;
+    const mayBeAny = this.#cluster.random.int(2) === 0;
     const partition = mayBeAny
       ? pick(this.#cluster.random, partitions)
       : (pick(this.#cluster.random, compacted) ?? pick(this.#cluster.random, sealed));
@@ -381,15 +381,19 @@ export class Faults {
     const { life } = node;
     const { random } = this.#cluster;
     this.#cluster.kill(node);
-    const damage = flipBitOf(partition.log, node.disk, random);
+    // In a compacted log, such a gap looks like compaction.
+    const mayLoseSegment = !this.#options.oracle.committed(partition.topicId, partition.partition).isCompacted;
+    const damage = (mayLoseSegment && random.int(2) === 0 ? loseMiddleSegment : flipBitOf)(
+      partition.log,
+      node.disk,
+      random,
+    );
     if (damage !== undefined) {
       this.#forgetful = { node, life };
       const secretUntilMs = this.#cluster.clock.monotonicMs() + SECRET_MS;
       this.#options.oracle.damaged(partition, { ...damage, secretUntilMs });
       this.flippedBitCount++;
-      this.#cluster.trace(
-        `${node.host} ${partition} has a flipped bit in ${damage.firstOffset}-${damage.nextOffset - 1}`,
-      );
+      this.#cluster.trace(`${node.host} ${partition} has damage in ${damage.firstOffset}-${damage.nextOffset - 1}`);
     }
     if (random.int(4) > 0) this.#cluster.start(node);
     return true;

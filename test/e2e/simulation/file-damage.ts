@@ -2,7 +2,9 @@
 import { dirname } from 'node:path';
 import type { Random } from '../../../src/common/base/random.ts';
 import { BATCH_HEADER_SIZE, MAGIC_AT } from '../../../src/common/records/record-batch.ts';
+import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { LOG_SUFFIX } from '../../../src/server/log/segments/log-files.ts';
+import type { DamagedRecords } from './checks/committed-partition.ts';
 import { pick } from './plan.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
 
@@ -112,6 +114,29 @@ export function loseRecords(disk: SimulatedFileSystem, directory: string, random
   if (how === 'is removed') disk.removeDirectory(directory);
   disk.syncDirectory(dirname(directory));
   return `${directory} ${how}${how === 'loses its end' ? ` from ${Number(from)} on` : ''}`;
+}
+
+/** Removes all files of a committed segment in the middle of a log without gaps. Returns its offsets; undefined when there is none. */
+export function loseMiddleSegment(
+  { directory, segmentBaseOffsets, logStartOffset, highWatermark }: PartitionLog,
+  disk: SimulatedFileSystem,
+  random: Random,
+): Omit<DamagedRecords, 'secretUntilMs'> | undefined {
+  const segments = segmentBaseOffsets.map((firstOffset, i) => ({
+    firstOffset,
+    nextOffset: segmentBaseOffsets[i + 1] ?? Infinity,
+  }));
+  const lost = pick(
+    random,
+    segments
+      .slice(1)
+      .filter(({ firstOffset, nextOffset }) => firstOffset > logStartOffset && nextOffset <= highWatermark),
+  );
+  if (lost === undefined) return undefined;
+  for (const name of disk.list(directory))
+    if (Number.parseInt(name, 10) === lost.firstOffset) disk.remove(`${directory}/${name}`);
+  disk.syncDirectory(directory);
+  return { directory, ...lost };
 }
 
 /** Removes the metadata log, flips a bit in its records, or empties one of the two files with the vote. */

@@ -46,6 +46,7 @@ export interface DiskCopyOptions {
 export class DiskCopy {
   readonly #options: DiskCopyOptions;
   readonly #history: string[];
+  readonly #startMs: number;
   /** False after any damage: the cleaner's checkpoint may then be wrong, which must cost no record. */
   #isIntact: boolean;
   /** The logs in which a power failure has torn records that were not synced. */
@@ -54,6 +55,7 @@ export class DiskCopy {
   constructor(options: DiskCopyOptions) {
     this.#options = options;
     this.#history = [options.cause];
+    this.#startMs = options.clock.nowMs();
     this.#isIntact = options.hasWrittenAll;
   }
 
@@ -68,7 +70,9 @@ export class DiskCopy {
       const manager = this.#open();
       this.#checkLogs(manager, (log, expected) => log && this.#repair(manager, log, expected));
       this.#checkLogs(manager, (log, expected) => this.#problemAfterStart(manager, log, expected));
-      if (random.int(3) === 0) this.#compact(manager);
+      // With an invented high watermark, uncommitted records would replace committed ones.
+      const mayCompact = !this.#history.includes('wrong replication-offset-checkpoint');
+      if (random.int(3) === 0 && mayCompact) this.#compact(manager);
       const isClean = random.int(2) === 0;
       this.#history.push(isClean ? 'a start and a stop' : 'a start and a kill');
       manager.corruptionRegistry.save();
@@ -234,13 +238,24 @@ export class DiskCopy {
     }
     const problem = keptLogProblem(expected, log, new Map());
     if (problem !== undefined || log === undefined) return problem;
+    const { isPowerFailure, random } = this.#options;
+    const damage = log.corruptions.find(({ mayBeCompacted }) => !mayBeCompacted);
+    const mayHaveGaps =
+      isPowerFailure || (committed.isCompacted && this.#history.some((step) => HIDES_COMPACTION.test(step)));
+    if (damage !== undefined && !mayHaveGaps) return `finds ${JSON.stringify(damage)}, although no record is lost`;
     if (log.corruptions.length > 0) {
       this.#torn.add(expected);
       return undefined;
     }
+    const report = manager.corruptionRegistry
+      .entriesOf(expected)
+      .find(
+        ({ kind, foundMs, firstOffset }) =>
+          kind !== 'rebuilt' && foundMs >= this.#startMs && firstOffset >= expected.start && firstOffset < expected.end,
+      );
+    if (report !== undefined && !mayHaveGaps) return `has all its records, but reports: ${report.message}`;
     return (
-      sideFileProblem(log, committed, this.#options.random) ??
-      (this.#isIntact ? cleanerCheckpointProblem(log, committed) : undefined)
+      sideFileProblem(log, committed, random) ?? (this.#isIntact ? cleanerCheckpointProblem(log, committed) : undefined)
     );
   }
 

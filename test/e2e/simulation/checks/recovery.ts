@@ -32,10 +32,11 @@ interface Backup {
   readonly ends: ReadonlyMap<string, readonly [epoch: number, offset: number]>;
 }
 
-/** Records that were truncated come back unnoticed when compaction has removed those that replaced them. */
+/** A start recognizes a truncated segment only by the records that have replaced it (docs/reference/storage-damage.md). */
 function hasLostTrackOf({ ends }: Backup, log: PartitionLog): boolean {
   const [epoch = -1, offset = 0] = ends.get(log.topicPartition) ?? [];
-  return log.cleanerCheckpoint !== undefined && (log.endOffsetForEpoch(epoch)?.endOffset ?? offset) < offset;
+  const lacksReplacement = log.cleanerCheckpoint !== undefined || log.logEndOffset < offset;
+  return lacksReplacement && (log.endOffsetForEpoch(epoch)?.endOffset ?? offset) < offset;
 }
 
 export class RecoveryCheck {
