@@ -24,9 +24,9 @@ export class LogFlusher {
   readonly #segments: SegmentList;
   #recoveryPoint: number;
   #unflushedSinceMs: number | undefined;
-  /** The number of changes to the directory, and how many of them are synced. */
+  /** The number of changes to the directory, and how many of them are synced. A killed process may have left unsynced ones. */
   #directoryChanges = 0;
-  #syncedDirectoryChanges = 0;
+  #syncedDirectoryChanges = -1;
   #isClosed = false;
   // A sync that started before a truncation does not cover what was written afterwards.
   #generation = 0;
@@ -101,7 +101,7 @@ export class LogFlusher {
       this.#syncDirectory();
       this.#environment.fileSystem.syncDirectory(dirname(this.#segments.directory));
       metadata.isSynced = true;
-    } else if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
+    } else if (logEndOffset <= this.#recoveryPoint && !(this.#directoryChanges > 0 && this.#isDirectoryDirty)) return;
     for (const segment of this.#unflushedSegments()) segment.sync(isFinal || segment !== this.#segments.active);
     epochs.sync();
     this.#syncDirectory();

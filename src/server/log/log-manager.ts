@@ -59,6 +59,10 @@ export class LogManager {
         throw new KafkaError('KAFKA_STORAGE_ERROR', 'all directories in log.dirs have failed');
       manager.lostLogs.detect(directories.online, (name) => manager.#logs.get(name)?.log);
       manager.#persistDataLoss();
+      // The next recovery must not take the records that reuse lost offsets for synced.
+      for (const [name, { log, dataDir }] of manager.#logs)
+        if (log.recoveryPoint < (dataDir.initialOffsets.recoveryPoints.get(name) ?? 0))
+          manager.#scheduleCheckpoint(dataDir);
       return manager;
     } catch (error) {
       manager.corruptionRegistry.close();

@@ -186,22 +186,25 @@ describe('a refreshed backup', () => {
     expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3', '3:4']);
   });
 
-  test('reports no damage in a merged segment that the checkpoint of the cleaner does not cover yet', () => {
-    const broker = new Broker(COMPACT);
-    for (const records of ['a=1 b=1', 'b=2 c=1 d=1']) {
-      broker.add(records);
+  test.each([1, 4096])(
+    'reports no damage in a merged segment above the checkpoint, index.interval.bytes %i',
+    (indexIntervalBytes) => {
+      const broker = new Broker({ ...COMPACT, indexIntervalBytes });
+      for (const records of ['a=1 b=1', 'b=2 c=1 d=1']) {
+        broker.add(records);
+        broker.log.roll();
+      }
+      const refresh = broker.backUp();
+      broker.add('b=3 d=2');
       broker.log.roll();
-    }
-    const refresh = broker.backUp();
-    broker.add('b=3 d=2');
-    broker.log.roll();
-    broker.manager.cleaner.cleanNow(broker.log);
-    broker.manager.close(1);
-    broker.disk.remove('/data/cleaner-offset-checkpoint');
-    refresh();
-    broker.start();
-    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:1', '5:3', '6:2'], []]);
-  });
+      broker.manager.cleaner.cleanNow(broker.log);
+      broker.manager.close(1);
+      broker.disk.remove('/data/cleaner-offset-checkpoint');
+      refresh();
+      broker.start();
+      expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:1', '5:3', '6:2'], []]);
+    },
+  );
 
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
@@ -254,6 +257,23 @@ test.each(['flush', 'flushInBackground'] as const)(
     broker.log[method]();
     broker.clock.runFor(100);
     expect(broker.disk.durableFiles('/data/t-0').get(offsetFileName(0, '.log'))).toHaveLength(broker.log.sizeBytes);
+  },
+);
+
+test.each(['flush', 'flushInBackground'] as const)(
+  'after a kill, %s syncs the name of the newest segment',
+  (method) => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.log.flush();
+    broker.manager.checkpoint();
+    broker.log.roll();
+    broker.kill();
+    broker.start();
+    broker.add('b=2');
+    broker.log[method]();
+    broker.clock.runFor(100);
+    expect(broker.disk.durableFiles('/data/t-0').has(offsetFileName(1, '.log'))).toBe(true);
   },
 );
 
@@ -348,6 +368,35 @@ test('a kill at any step of a truncation leaves no gap', () => {
     broker.start();
     expect(broker.log.corruptions).toEqual([]);
   }
+});
+
+test('records that reuse lost offsets do not count as synced at the next start', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=2 c=3');
+  broker.log.flush();
+  broker.manager.checkpoint();
+  broker.kill();
+  broker.disk.open(pathOf(0), 'write').truncate(broker.disk.fileSizeBytes(pathOf(0)) / 3);
+  broker.start();
+  broker.clock.runFor(1);
+  broker.add('d=4 e=5');
+  broker.kill();
+  broker.start();
+  expect(broker.log.recoveryPoint).toBe(1);
+});
+
+test('deleted records stay deleted when the checkpoint of the high watermark is older', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.manager.checkpoint();
+  const older = broker.disk.readFile('/data/replication-offset-checkpoint');
+  broker.add('b=2 c=3');
+  broker.log.deleteRecordsBefore(2);
+  broker.manager.checkpoint();
+  broker.kill();
+  broker.disk.writeFileAtomically('/data/replication-offset-checkpoint', older);
+  broker.start();
+  expect(broker.log.logStartOffset).toBe(2);
 });
 
 test('a search by time goes on after a segment whose late records were deleted', () => {

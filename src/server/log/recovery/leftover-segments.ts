@@ -34,7 +34,9 @@ export function findMergedSegments(
     const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
     if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
     // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work.
-    const isCleaned = last.lastOffset < cleanedOffset || (last.expectedOffset ?? Infinity) < last.firstOffset;
+    const whole = readLastHeader(segment, segment.sizeBytes, 0);
+    const followsGap = typeof whole !== 'string' && whole.expectedOffset !== whole.firstOffset;
+    const isCleaned = last.lastOffset < cleanedOffset || followsGap;
     for (const other of covered) {
       const own = readLastHeader(other, other.sizeBytes);
       const isOlder =

@@ -500,7 +500,9 @@ export class LogLoader {
     if (logStartOffset <= firstOffset) return firstOffset;
     const highest = Math.max(highWatermark, recoveryPoint);
     const epochStart = this.#epochs.earliest?.startOffset ?? logStartOffset;
-    const validatedOffset = highest > 0 && logStartOffset > highest ? 0 : Math.min(logStartOffset, epochStart);
+    const isUnconfirmed =
+      highest > 0 && logStartOffset > highest && this.#epochs.earliest?.startOffset !== logStartOffset;
+    const validatedOffset = isUnconfirmed ? 0 : Math.min(logStartOffset, epochStart);
     if (validatedOffset !== logStartOffset) {
       this.#environment.logger.warn(
         `${directory} does not start at ${logStartOffset}, although log-start-offset-checkpoint says so`,

@@ -18,9 +18,10 @@ interface LastHeader extends BatchHeaderInfo {
 export function readLastHeader(
   { file, offsetIndex, sizeBytes, baseOffset }: LogSegment,
   maxBatchBytes: number,
+  startPosition = Math.max(0, offsetIndex.lastPosition),
 ): LastHeader | 'incomplete' | 'corrupt' {
-  let expectedOffset = offsetIndex.lastPosition > 0 ? undefined : baseOffset;
-  for (let position = Math.max(0, offsetIndex.lastPosition); position + headerBytes.length <= sizeBytes; ) {
+  let expectedOffset = startPosition > 0 ? undefined : baseOffset;
+  for (let position = startPosition; position + headerBytes.length <= sizeBytes; ) {
     file.handle().read(headerBytes, 0, headerBytes.length, position);
     const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (header === undefined) return 'corrupt';

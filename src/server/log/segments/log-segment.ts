@@ -425,8 +425,12 @@ export class LogSegment implements ScannedSegment {
   syncInBackground(isSealed: boolean, done: (error: Error | undefined) => void): void {
     const files = [this.file];
     if (isSealed) files.push(this.offsetIndex.entries.file, this.timeIndex.entries.file);
-    if (isSealed && !this.transactionIndex.isEmpty) files.push(this.transactionIndex.file);
     const steps = files.map((file): SyncStep => file.syncInBackground.bind(file));
+    // A truncation may remove this file meanwhile, and a sync would create it again.
+    if (isSealed)
+      steps.push((next) =>
+        this.transactionIndex.isEmpty ? next(undefined) : this.transactionIndex.file.syncInBackground(next),
+      );
     runSyncSteps(steps, () => this.#isClosed, done);
   }
 
@@ -447,6 +451,9 @@ export class LogSegment implements ScannedSegment {
   renameForDeletion(): string[] {
     const { fileSystem } = this.#pool;
     this.close();
+    // Beside a deleted index from an earlier compaction, an interrupted deletion would look like the loss of the segment.
+    const formerIndex = this.offsetIndex.entries.file.path + DELETED_SUFFIX;
+    if (!this.#pool.isSyncing(formerIndex) && fileSystem.exists(formerIndex)) fileSystem.remove(formerIndex);
     return this.#allFiles.flatMap((file) => {
       if (!fileSystem.exists(file.path)) return [];
       if (file.path.endsWith(DELETED_SUFFIX)) return [file.path];
