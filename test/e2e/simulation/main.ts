@@ -4,15 +4,17 @@
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
  * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
  * without such clients. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
+ * Each seed begins with a few scenarios of a single log; `--load log` runs only those.
  * `--lines` runs in one process, and prints how many lines of each directory of the server were reached.
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { REPRO_PREFIX } from '../../support/repeat.ts';
-import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
+import { type Coverage, describeCoverage, NO_COVERAGE, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { COUNTED_SUFFIX, countLinesOf } from './line-coverage.ts';
+import { runLogScenarios } from './log-scenario.ts';
 import { type Load, planOf } from './plan.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
 import { describeBranches } from './rare-branches.ts';
@@ -39,14 +41,15 @@ function numberOption(name: string, otherwise: number): number {
   return value;
 }
 
-function loadOption(): Load | 'registry' | undefined {
+function loadOption(): Load | 'registry' | 'log' | undefined {
   const text = option('load');
-  if (text === undefined || text === 'transactions' || text === 'share' || text === 'registry') return text;
-  throw new Error(`--load must be transactions, share or registry, received ${JSON.stringify(text)}`);
+  if (text === undefined || text === 'transactions' || text === 'share' || text === 'registry' || text === 'log')
+    return text;
+  throw new Error(`--load must be transactions, share, registry or log, received ${JSON.stringify(text)}`);
 }
 
 const load = loadOption();
-const loadArgs = load === 'registry' ? ['--load', load] : [];
+const loadArgs = load === 'registry' || load === 'log' ? ['--load', load] : [];
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
 const countsLines = process.argv.includes('--lines');
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
@@ -66,6 +69,8 @@ let watchSeed: ((seed: number) => void) | undefined;
 
 async function runScenarios(options: ScenarioOptions): Promise<Coverage> {
   if (load === 'registry') return runRegistryScenario(options);
+  runLogScenarios(options);
+  if (load === 'log') return NO_COVERAGE;
   const coverage = await runScenario(options);
   return options.seed % SEEDS_A_REGISTRY === 0 ? sumOf(coverage, await runRegistryScenario(options)) : coverage;
 }
@@ -90,7 +95,7 @@ async function runSeed(seed: number): Promise<SeedReport> {
 
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
-    if (load !== undefined && load !== 'registry' && !planOf(seed).loads.includes(load)) continue;
+    if ((load === 'transactions' || load === 'share') && !planOf(seed).loads.includes(load)) continue;
     left--;
     yield seed;
   }

@@ -425,7 +425,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: "a refreshed backup is damaged when it was taken before the cleaner's checkpoint",
     file: `${LOG}/recovery/leftover-segments.ts`,
-    from: ' || (last.expectedOffset ?? Infinity) < last.firstOffset',
+    from: ' || followsGap',
     to: '',
   },
   {
@@ -457,5 +457,35 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${BROKER}/partitions/replication/corruption-repair.ts`,
     from: 'else if (replacement.isComplete ||',
     to: 'else if ((replacement.isComplete && replacement.nextOffset > before) ||',
+  },
+  {
+    name: 'a flush after a kill does not sync the names of the segments',
+    file: `${LOG}/log-flusher.ts`,
+    from: '#syncedDirectoryChanges = -1;',
+    to: '#syncedDirectoryChanges = 0;',
+  },
+  {
+    name: 'a kill during a truncation leaves a gap',
+    file: `${LOG}/segments/segment-list.ts`,
+    from: '    // The log gets shorter from its end',
+    to: '    this.#active.truncateTo(offset, this.#environment.clock.nowMs());\n    //',
+  },
+  {
+    name: 'a recovery point above the log end stays after a start',
+    file: `${LOG}/log-manager.ts`,
+    from: 'log.recoveryPoint < (dataDir',
+    to: 'Infinity < (dataDir',
+  },
+  {
+    name: 'a kill undoes a deletion of records that the high watermark does not confirm yet',
+    file: LOG_LOADER,
+    from: ' && this.#epochs.earliest?.startOffset !== logStartOffset',
+    to: '',
+  },
+  {
+    name: 'an interrupted deletion of a compacted segment counts as a loss',
+    file: `${LOG}/segments/log-segment.ts`,
+    from: ' fileSystem.remove(formerIndex);',
+    to: ';',
   },
 ];

@@ -9,7 +9,7 @@ import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { LoneRestarts } from './checks/lone-restart.ts';
 import { MetadataOracle } from './checks/metadata-oracle.ts';
 import { PartitionOracle } from './checks/oracle.ts';
-import { RecoveryCheck } from './checks/recovery.ts';
+import { type RecoveryCheck, recoveryCheckOf } from './checks/recovery.ts';
 import type { ActorContext } from './clients/actors.ts';
 import { Administrator } from './clients/administrator.ts';
 import { Workload } from './clients/workload.ts';
@@ -75,7 +75,7 @@ class Scenario {
   readonly #options: ScenarioOptions;
   readonly #plan: Plan;
   readonly #faults: Faults;
-  readonly #recovery: RecoveryCheck;
+  readonly #recoveries: ReadonlyMap<SimulatedNode, RecoveryCheck>;
   readonly #loneRestarts: LoneRestarts;
   #outageCount = 0;
   readonly #falseSignals: FalseSignals;
@@ -102,7 +102,9 @@ class Scenario {
     this.#partitions = new PartitionOracle(this.#cluster);
     this.#cluster.observer = this.#partitions;
     this.#metadata = new MetadataOracle(this.#cluster, this.#partitions);
-    this.#recovery = new RecoveryCheck(this.#cluster, this.#partitions);
+    this.#recoveries = new Map(
+      this.#cluster.brokers.map((node) => [node, recoveryCheckOf(this.#cluster, this.#partitions, node)]),
+    );
     this.#loneRestarts = new LoneRestarts(this.#cluster, this.#partitions);
     this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(2);
     const context: ActorContext = { cluster: this.#cluster, oracle: this.#partitions };
@@ -185,7 +187,7 @@ class Scenario {
       ...(this.#workload.share?.group.counts ?? NO_SHARE_COUNTS),
       pauses: this.#faults.pauseCount,
       outages: this.#outageCount,
-      recoveredCopies: this.#recovery.count + this.#loneRestarts.count,
+      recoveredCopies: [...this.#recoveries.values(), this.#loneRestarts].reduce((sum, { count }) => sum + count, 0),
       movedLogs: administrator.movedLogCount,
       leaderEpochs: this.#partitions.epochCount,
       quorumEpochs: this.#metadata.epochCount,
@@ -208,7 +210,7 @@ class Scenario {
     this.#faults.check();
     this.#partitions.check(touched);
     this.#metadata.check(touched);
-    this.#recovery.check(touched);
+    for (const [node, recovery] of this.#recoveries) recovery.check(touched.includes(node));
     this.#loneRestarts.observe();
     if (this.#loads.includes('transactions')) for (const node of touched) checkCoordinator(node, this.#partitions);
     if (clock.monotonicMs() >= this.#nextImageCheckMs) {

@@ -65,6 +65,7 @@ export class MetadataOracle {
     }
     watched.highWatermark = highWatermark;
     if (highWatermark > this.#committedEnd && raft.isLeader) this.#checkCommit(node, raft, watched, highWatermark);
+    if (raft.isLeader) watched.voterIds = raft.status.voters.map((voter) => voter.id);
     this.#committedEnd = Math.max(this.#committedEnd, highWatermark);
     const snapshotEnd = raft.latestSnapshotId?.offset ?? 0;
     if (snapshotEnd > watched.snapshotEnd && snapshotEnd > this.#committedEnd) {
@@ -97,7 +98,6 @@ export class MetadataOracle {
         `${leader.host} commits the metadata before ${highWatermark}, which of the voters ${voterIds} only [${holders.map(({ id }) => id)}] have synced`,
       );
     }
-    watched.voterIds = voterIds;
   }
 
   // The leader holds the high watermark back for a replica that joins the ISR, unless the controller accepts a stale request.

@@ -3,7 +3,7 @@
  * once. A copy may fail at any step, also in the middle of an operation, and may get damage that no replica could repair.
  */
 import type { Random } from '../../../../src/common/base/random.ts';
-import { allDataDirs } from '../../../../src/server/broker/config/node-config.ts';
+import type { LogManager } from '../../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
 import { pick } from '../plan.ts';
 import { SimulatedClock } from '../simulated-clock.ts';
@@ -14,7 +14,7 @@ import { afterPowerFailure, type KeptLog } from './durability.ts';
 import type { PartitionOracle } from './oracle.ts';
 
 /** The logs of a long seed are large, and teach no more than those of another seed. */
-const MAX_COPIES = 40;
+const MAX_COPIES = 20;
 /** Later than the clock of any node, so that all records are old enough for the cleaner. */
 const CLOCK_AHEAD_MS = 3_700_000;
 
@@ -36,68 +36,82 @@ interface Backup {
 function hasLostTrackOf({ ends }: Backup, log: PartitionLog): boolean {
   const [epoch = -1, offset = 0] = ends.get(log.topicPartition) ?? [];
   const lacksReplacement = log.cleanerCheckpoint !== undefined || log.logEndOffset < offset;
-  return lacksReplacement && (log.endOffsetForEpoch(epoch)?.endOffset ?? offset) < offset;
+  return lacksReplacement && (log.endOffsetForEpoch(epoch)?.endOffset ?? log.logEndOffset) < offset;
+}
+
+/** A broker whose disk is copied. */
+export interface CopiedBroker {
+  readonly name: string;
+  readonly disk: SimulatedFileSystem;
+  readonly dataDirectories: readonly string[];
+  nowMs(): number;
+  /** Undefined while the broker is not ready, or its disk has failed. */
+  logManager(): LogManager | undefined;
+  keptLogs(): KeptLog[];
+  hasWrittenAll(): boolean;
+  trace(line: string): void;
+}
+
+/** One in this many events, and one in this many steps of the disk, gets a copy. */
+export interface CopyRates {
+  readonly eventsPerCopy: number;
+  readonly stepsPerCopy: number;
 }
 
 export class RecoveryCheck {
   /** The number of copies that were recovered. */
   count = 0;
-  readonly #cluster: SimulatedCluster;
-  readonly #oracle: PartitionOracle;
+  readonly #broker: CopiedBroker;
   readonly #random: Random;
-  readonly #pending = new Map<SimulatedNode, PendingCopy>();
-  readonly #backups = new Map<SimulatedNode, Backup>();
   readonly #eventsPerCopy: number;
+  #pending: PendingCopy | undefined;
+  #backup: Backup | undefined;
 
-  constructor(cluster: SimulatedCluster, oracle: PartitionOracle) {
-    this.#cluster = cluster;
-    this.#oracle = oracle;
-    const random = cluster.forkRandom();
+  constructor(broker: CopiedBroker, random: Random, { eventsPerCopy, stepsPerCopy }: CopyRates) {
+    this.#broker = broker;
     this.#random = random;
-    this.#eventsPerCopy = pick(random, [400, 2000]);
-    const stepsPerCopy = pick(random, [300, 1500]);
-    for (const node of cluster.brokers) {
-      node.disk.onStep = (path) => {
-        if (!path.includes('__cluster_metadata') && random.int(stepsPerCopy) === 0) this.#copy(node, path);
-      };
-    }
+    this.#eventsPerCopy = eventsPerCopy;
+    broker.disk.onStep = (path) => {
+      if (!path.includes('__cluster_metadata') && random.int(stepsPerCopy) === 0) this.#copy(path);
+    };
   }
 
-  #wholeLogsOf(node: SimulatedNode): Expected[] {
-    return this.#oracle.keptLogsOf(node).flatMap((kept) => {
-      const log = node.server?.internals.logManager.get(kept.topic, kept.partition);
+  #wholeLogs(logManager: LogManager): Expected[] {
+    return this.#broker.keptLogs().flatMap((kept) => {
+      const log = logManager.get(kept.topic, kept.partition);
       return log !== undefined && kept.committed.isWhole(log)
         ? { ...kept, config: log.config, directory: log.directory }
         : [];
     });
   }
 
-  #copy(node: SimulatedNode, step?: string): void {
-    if (!node.isReady || this.#pending.has(node) || this.count >= MAX_COPIES) return;
-    const clock = new SimulatedClock(this.#cluster.clock.nowMs() + CLOCK_AHEAD_MS);
+  #copy(step?: string): void {
+    const logManager = this.#broker.logManager();
+    if (logManager === undefined || this.#pending !== undefined || this.count >= MAX_COPIES) return;
+    const clock = new SimulatedClock(this.#broker.nowMs() + CLOCK_AHEAD_MS);
     const isPowerFailure = this.#random.int(3) < (step === undefined ? 1 : 2);
-    const disk = node.disk.copy(clock, this.#random, isPowerFailure);
-    this.#pending.set(node, { disk, clock, isPowerFailure, step, keptLogs: this.#wholeLogsOf(node) });
+    const disk = this.#broker.disk.copy(clock, this.#random, isPowerFailure);
+    this.#pending = { disk, clock, isPowerFailure, step, keptLogs: this.#wholeLogs(logManager) };
   }
 
-  /** Must be called after each event, with the nodes on which something happened. Throws an Error at a violation. */
-  check(touched: readonly SimulatedNode[]): void {
-    for (const node of touched) {
-      if (node.isBroker && this.#random.int(this.#eventsPerCopy) === 0) this.#copy(node);
-      // A log that is copied anew gets other segments. Mixed with the former ones, they are rightly reported as damage.
-      for (const log of this.#backups.has(node) ? (node.server?.internals.logManager.logs() ?? []) : [])
-        if (log.isIncomplete || (log.logEndOffset === 0 && this.#backups.get(node)?.disk.exists(log.directory)))
-          this.#backups.delete(node);
-    }
-    for (const [node, pending] of this.#pending) this.#recover(node, pending);
-    this.#pending.clear();
+  /** Must be called after each event. Throws an Error at a violation. */
+  check(isTouched: boolean): void {
+    if (!isTouched && this.#pending === undefined) return;
+    const logManager = this.#broker.logManager();
+    if (this.#random.int(this.#eventsPerCopy) === 0) this.#copy();
+    // A log that is copied anew gets other segments. Mixed with the former ones, they are rightly reported as damage.
+    for (const log of this.#backup === undefined ? [] : (logManager?.logs() ?? []))
+      if (log.isIncomplete || (log.logEndOffset === 0 && this.#backup?.disk.exists(log.directory)))
+        this.#backup = undefined;
+    const pending = this.#pending;
+    this.#pending = undefined;
+    if (pending !== undefined && logManager !== undefined) this.#recover(logManager, pending);
   }
 
-  #recover(node: SimulatedNode, { disk, clock, isPowerFailure, step, keptLogs }: PendingCopy): void {
-    const { server, host } = node;
-    if (server === undefined || node.clock.isDead || node.lastFailedLife === node.life) return;
+  #recover(logManager: LogManager, { disk, clock, isPowerFailure, step, keptLogs }: PendingCopy): void {
+    const { name, dataDirectories } = this.#broker;
     // The rest of the event may have deleted or truncated records, and the copy may have a part of that.
-    const expected = this.#wholeLogsOf(node).flatMap((later): Expected | [] => {
+    const expected = this.#wholeLogs(logManager).flatMap((later): Expected | [] => {
       const earlier = keptLogs.find(({ committed }) => committed === later.committed);
       if (earlier === undefined) return [];
       const kept = {
@@ -110,18 +124,47 @@ export class RecoveryCheck {
       return promised.end > promised.start ? { ...later, ...promised } : [];
     });
     const isBetweenOperations = step === undefined && !isPowerFailure;
-    const logs = [...server.internals.logManager.logs()];
-    const last = this.#backups.get(node);
+    const logs = [...logManager.logs()];
+    const last = this.#backup;
     const backup = last === undefined || logs.some((log) => hasLostTrackOf(last, log)) ? disk : last.disk;
     if (isBetweenOperations) {
       const ends = new Map(logs.map((log) => [log.topicPartition, [log.latestEpoch ?? -1, log.logEndOffset] as const]));
-      this.#backups.set(node, { disk: disk.copy(clock, this.#random, false), ends });
+      this.#backup = { disk: disk.copy(clock, this.#random, false), ends };
     }
-    const cause = `a ${isPowerFailure ? 'power failure' : 'kill'} of a copy of ${host}${step === undefined ? '' : ` before a change of ${step}`}`;
-    const broker = { disk, backup, dataDirectories: allDataDirs(server.node) };
-    const trace = (line: string): void => this.#cluster.trace(`copy of ${host}: ${line}`);
+    const cause = `a ${isPowerFailure ? 'power failure' : 'kill'} of a copy of ${name}${step === undefined ? '' : ` before a change of ${step}`}`;
+    const trace = (line: string): void => this.#broker.trace(`copy of ${name}: ${line}`);
     this.count++;
-    const options = { broker, clock, random: this.#random, expected, cause, trace };
-    new DiskCopy({ ...options, isBetweenOperations, isPowerFailure, hasWrittenAll: node.hasWrittenAll }).run();
+    const options = { broker: { disk, backup, dataDirectories }, clock, random: this.#random, expected, cause, trace };
+    new DiskCopy({
+      ...options,
+      isBetweenOperations,
+      isPowerFailure,
+      hasWrittenAll: this.#broker.hasWrittenAll(),
+    }).run();
   }
+}
+
+export function recoveryCheckOf(
+  cluster: SimulatedCluster,
+  oracle: PartitionOracle,
+  node: SimulatedNode,
+): RecoveryCheck {
+  const random = cluster.forkRandom();
+  const broker: CopiedBroker = {
+    name: node.host,
+    disk: node.disk,
+    dataDirectories: cluster.dataDirectoriesOf(node),
+    nowMs: () => cluster.clock.nowMs(),
+    logManager: () =>
+      node.isReady && !node.clock.isDead && node.lastFailedLife !== node.life
+        ? node.server?.internals.logManager
+        : undefined,
+    keptLogs: () => oracle.keptLogsOf(node),
+    hasWrittenAll: () => node.hasWrittenAll,
+    trace: (line) => cluster.trace(line),
+  };
+  return new RecoveryCheck(broker, random, {
+    eventsPerCopy: pick(random, [1000, 5000]),
+    stepsPerCopy: pick(random, [600, 3000]),
+  });
 }

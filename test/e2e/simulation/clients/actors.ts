@@ -1,4 +1,4 @@
-import { errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
+import { ErrorCode, errorNameOf } from '../../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../../src/common/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../../../src/common/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../../src/common/protocol/messages/02-list-offsets.ts';
@@ -160,11 +160,11 @@ export class Producer {
     }
     for (const [i, queued] of this.#queue.entries()) {
       if (i >= MAX_IN_FLIGHT) return;
-      if (!queued.isInFlight && !queued.isDone) this.#sendBatch(queued, leader.leaderId);
+      if (!queued.isInFlight && !queued.isDone) this.#sendBatch(queued, leader);
     }
   }
 
-  #sendBatch(sent: QueuedBatch, leaderId: number): void {
+  #sendBatch(sent: QueuedBatch, { leaderId, leaderEpoch }: { leaderId: number; leaderEpoch: number }): void {
     const client = this.#client;
     const topicId = client.topicId(this.topic);
     if (topicId === undefined) return;
@@ -187,7 +187,10 @@ export class Producer {
       (response, error) => {
         sent.isInFlight = false;
         const answer = response?.responses[0]?.partitionResponses[0];
-        this.#handleResponse(sent, topicId, answer, error?.message);
+        // A real client keeps the newest leader epoch that it has seen, and would not ask a deposed leader.
+        const isDeposed = leaderEpoch < this.#context.oracle.committed(topicId, this.partition).maxLeaderEpoch;
+        if (isDeposed && answer?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) this.#retryLater();
+        else this.#handleResponse(sent, topicId, answer, error?.message);
       },
     );
   }

@@ -21,6 +21,8 @@ interface CurrentCoordinator {
 export class Ownership {
   readonly #context: ActorContext;
   readonly #groupId: string;
+  /** The epoch that a member had when it was removed. It may join a new group of the same name with its old id. */
+  readonly #removedIn = new WeakMap<Membership, number>();
   readonly members = new Set<Membership>();
 
   constructor(context: ActorContext, groupId: string) {
@@ -55,7 +57,8 @@ export class Ownership {
     const shard = this.coordinator?.shard;
     for (const member of this.members) {
       const epoch = this.#epochOf(shard, member);
-      if (epoch !== undefined && epoch >= 0 && epoch < member.epoch)
+      if (shard !== undefined && epoch === undefined) this.#removedIn.set(member, member.epoch);
+      if (epoch !== undefined && epoch >= 0 && epoch < member.epoch && this.#removedIn.get(member) !== member.epoch)
         throw new Error(`the coordinator has gone back to epoch ${epoch} for ${member}`);
     }
     const owners = new Map<TopicPartition, Membership>();
