@@ -399,6 +399,31 @@ test('deleted records stay deleted when the checkpoint of the high watermark is 
   expect(broker.log.logStartOffset).toBe(2);
 });
 
+test('a damaged last batch does not cost its leader epoch', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.add('b=2', 1);
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) - 1, 0);
+  broker.start();
+  expect(broker.log.latestEpoch).toBe(1);
+});
+
+test('an abort is indexed while the index from before a truncation is still being synced', () => {
+  const broker = new Broker();
+  const abort = (): void => {
+    const marker = { producerId: 1, producerEpoch: 0, isCommit: false, coordinatorEpoch: 0 };
+    broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  };
+  broker.add('a=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  abort();
+  broker.log.cleanable().segments[0]?.transactionIndex.file.syncInBackground(() => {});
+  broker.log.truncateTo(1);
+  abort();
+  expect(broker.disk.fileSizeBytes(pathOf(0, '.txnindex'))).toBeGreaterThan(0);
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

@@ -229,6 +229,7 @@ export class Partition {
     if (first !== undefined && this.isOrWasCompacted) {
       this.#isCopying = true;
       this.#sourceId = undefined;
+      this.log.isIncomplete = true;
     } else if (first !== undefined) this.log.truncateTo(first.firstOffset);
   }
 

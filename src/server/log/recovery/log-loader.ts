@@ -294,9 +294,8 @@ export class LogLoader {
   #correctEpochs(source: EpochSource): void {
     const last = this.#segments.findLast(({ sizeBytes }) => sizeBytes > 0);
     const { latestEpoch = -1 } = this.#epochs;
-    if (last === undefined || last.health.corruptRanges.length > 0) return;
-    if (last.lastEpoch === undefined) last.readNextOffset();
-    if (last.lastEpoch === undefined || last.lastEpoch === latestEpoch) return;
+    if (last?.lastEpoch === undefined) last?.readNextOffset();
+    if (last?.lastEpoch === undefined || last.lastEpoch === latestEpoch || last.health.corruptRanges.length > 0) return;
     const epochs = epochsInRecords(source);
     // Deleted records stay in the file until their segment is removed, but they have no epochs any more.
     if (epochs.length === 0 && latestEpoch < 0) return;

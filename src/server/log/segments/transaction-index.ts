@@ -16,7 +16,7 @@ export interface AbortedTransactionEntry {
 
 /** The `.txnindex` file: the aborted transactions of a segment. The file is created with the first one. */
 export class TransactionIndex {
-  readonly file: PooledFile;
+  file: PooledFile;
   /** True when the file already existed, so this process did not write its entries. */
   readonly isPreexisting: boolean;
   readonly #pool: FilePool;
@@ -141,6 +141,8 @@ export class TransactionIndex {
   reset(): void {
     this.file.close();
     this.#pool.fileSystem.remove(this.file.path);
+    // A running sync keeps the removed file open. New entries must not go there.
+    this.file = new PooledFile(this.#pool, this.file.path);
     this.#entries = [];
     this.#unwrittenCount = 0;
   }
