@@ -37,6 +37,8 @@ export interface StoppedBroker {
   readonly dataDirectories: readonly string[];
   /** The same disk at an earlier time. */
   readonly backup: SimulatedFileSystem;
+  /** True when a log was truncated since. A producer snapshot of the backup may then describe other records, which nothing shows. */
+  readonly hasDiverged: boolean;
 }
 
 function markClean({ disk, dataDirectories }: StoppedBroker): void {
@@ -72,7 +74,11 @@ export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
         path,
         text.replace(/(?<= \d+ )\d+$/gm, (offset) => `${random.int(2 * Number(offset) + 9)}`),
       );
-    } else if (backup.exists(path) && !isOfReplacedSegment(broker, path))
+    } else if (
+      backup.exists(path) &&
+      !isOfReplacedSegment(broker, path) &&
+      !(broker.hasDiverged && kind === '.snapshot')
+    )
       disk.writeFileAtomically(path, backup.readFile(path));
   }
   return `${how} ${kind}`;

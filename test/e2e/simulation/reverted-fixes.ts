@@ -488,4 +488,16 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: ' fileSystem.remove(formerIndex);',
     to: ';',
   },
+  {
+    name: 'new aborts go to a transaction index that a truncation has removed',
+    file: `${LOG}/segments/transaction-index.ts`,
+    from: '    this.file = new PooledFile(this.#pool, this.file.path);\n',
+    to: '',
+  },
+  {
+    name: 'a damaged last batch makes the leader epochs look wrong',
+    file: LOG_LOADER,
+    from: '=== latestEpoch || last.health.corruptRanges.length > 0)',
+    to: '=== latestEpoch)',
+  },
 ];

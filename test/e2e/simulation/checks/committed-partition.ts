@@ -182,7 +182,8 @@ export class CommittedPartition {
     mayShow?: (outcome: Outcome, record: CommittedRecord) => boolean,
   ): string | undefined {
     if (this.#marked.size === 0) return undefined;
-    const { logStartOffset } = log;
+    // Deleted records that come back may have lost their producer.
+    const logStartOffset = Math.max(log.logStartOffset, Math.min(this.deletableTo, log.lastStableOffset));
     // A damaged log may refuse the read, and the consumer stops at the damage.
     const readableEnd = (): number => log.readCommittedEndOffset(logStartOffset);
     const lastStableOffset = Math.min(isDamaged ? (attempt(readableEnd) ?? 0) : readableEnd(), this.endOffset);

@@ -122,6 +122,8 @@ export class DiskCopy {
     const pathOf = (suffix: string): string => `${expected.directory}/${offsetFileName(offset ?? 0, suffix)}`;
     if (offset === undefined || disk.fileSizeBytes(pathOf('.log')) === 0 || !disk.exists(pathOf('.index')))
       return undefined;
+    // That looks like an interrupted deletion.
+    if (disk.exists(pathOf('.log.deleted')) && !disk.exists(pathOf('.index.deleted'))) return undefined;
     const keepsIndexes = expected.committed.isCompacted || offset === segments.at(-1) || random.int(2) === 0;
     const bytes = disk.readFile(pathOf('.log'));
     for (const suffix of keepsIndexes ? ['.log'] : ['.log', '.index', '.timeindex', '.txnindex'])
@@ -243,15 +245,20 @@ export class DiskCopy {
     const mayHaveGaps =
       isPowerFailure || (committed.isCompacted && this.#history.some((step) => HIDES_COMPACTION.test(step)));
     if (damage !== undefined && !mayHaveGaps) return `finds ${JSON.stringify(damage)}, although no record is lost`;
-    if (log.corruptions.length > 0) {
+    if (log.corruptions.length > 0 || this.#torn.has(expected)) {
       this.#torn.add(expected);
       return undefined;
     }
+    const isMixed = committed.isCompacted && this.#history.some((step) => step.includes('backup'));
     const report = manager.corruptionRegistry
       .entriesOf(expected)
       .find(
         ({ kind, foundMs, firstOffset }) =>
-          kind !== 'rebuilt' && foundMs >= this.#startMs && firstOffset >= expected.start && firstOffset < expected.end,
+          kind !== 'rebuilt' &&
+          !(kind === 'undecided' && isMixed) &&
+          foundMs >= this.#startMs &&
+          firstOffset >= expected.start &&
+          firstOffset < expected.end,
       );
     if (report !== undefined && !mayHaveGaps) return `has all its records, but reports: ${report.message}`;
     return (

@@ -32,11 +32,14 @@ interface Backup {
   readonly ends: ReadonlyMap<string, readonly [epoch: number, offset: number]>;
 }
 
-/** A start recognizes a truncated segment only by the records that have replaced it (docs/reference/storage-damage.md). */
-function hasLostTrackOf({ ends }: Backup, log: PartitionLog): boolean {
+function wasTruncated({ ends }: Backup, log: PartitionLog): boolean {
   const [epoch = -1, offset = 0] = ends.get(log.topicPartition) ?? [];
-  const lacksReplacement = log.cleanerCheckpoint !== undefined || log.logEndOffset < offset;
-  return lacksReplacement && (log.endOffsetForEpoch(epoch)?.endOffset ?? log.logEndOffset) < offset;
+  return (log.endOffsetForEpoch(epoch)?.endOffset ?? log.logEndOffset) < offset;
+}
+
+/** A start recognizes a truncated segment only by the records that have replaced it (docs/reference/storage-damage.md). */
+function lacksReplacement({ ends }: Backup, log: PartitionLog): boolean {
+  return log.cleanerCheckpoint !== undefined || log.logEndOffset < (ends.get(log.topicPartition)?.[1] ?? 0);
 }
 
 /** A broker whose disk is copied. */
@@ -126,7 +129,8 @@ export class RecoveryCheck {
     const isBetweenOperations = step === undefined && !isPowerFailure;
     const logs = [...logManager.logs()];
     const last = this.#backup;
-    const backup = last === undefined || logs.some((log) => hasLostTrackOf(last, log)) ? disk : last.disk;
+    const truncated = logs.filter((log) => last !== undefined && wasTruncated(last, log));
+    const backup = last === undefined || truncated.some((log) => lacksReplacement(last, log)) ? disk : last.disk;
     if (isBetweenOperations) {
       const ends = new Map(logs.map((log) => [log.topicPartition, [log.latestEpoch ?? -1, log.logEndOffset] as const]));
       this.#backup = { disk: disk.copy(clock, this.#random, false), ends };
@@ -134,7 +138,14 @@ export class RecoveryCheck {
     const cause = `a ${isPowerFailure ? 'power failure' : 'kill'} of a copy of ${name}${step === undefined ? '' : ` before a change of ${step}`}`;
     const trace = (line: string): void => this.#broker.trace(`copy of ${name}: ${line}`);
     this.count++;
-    const options = { broker: { disk, backup, dataDirectories }, clock, random: this.#random, expected, cause, trace };
+    const options = {
+      broker: { disk, backup, dataDirectories, hasDiverged: truncated.length > 0 },
+      clock,
+      random: this.#random,
+      expected,
+      cause,
+      trace,
+    };
     new DiskCopy({
       ...options,
       isBetweenOperations,
