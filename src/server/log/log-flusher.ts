@@ -24,9 +24,9 @@ export class LogFlusher {
   readonly #segments: SegmentList;
   #recoveryPoint: number;
   #unflushedSinceMs: number | undefined;
-  /** The number of changes to the directory, and how many of them are synced. A killed process may have left unsynced ones. */
+  /** The number of changes to the directory, and how many of them are synced. */
   #directoryChanges = 0;
-  #syncedDirectoryChanges = -1;
+  #syncedDirectoryChanges: number | undefined;
   #isClosed = false;
   // A sync that started before a truncation does not cover what was written afterwards.
   #generation = 0;
@@ -59,7 +59,12 @@ export class LogFlusher {
   }
 
   get #isDirectoryDirty(): boolean {
-    return this.#syncedDirectoryChanges < this.#directoryChanges;
+    return (this.#syncedDirectoryChanges ?? 0) < this.#directoryChanges;
+  }
+
+  // A killed process may have left the name of the newest segment unsynced.
+  get #needsDirectorySync(): boolean {
+    return this.#isDirectoryDirty || (this.#syncedDirectoryChanges === undefined && this.#log.logEndOffset > 0);
   }
 
   // Any topic of its name can use a log that has never had a record.
@@ -101,7 +106,7 @@ export class LogFlusher {
       this.#syncDirectory();
       this.#environment.fileSystem.syncDirectory(dirname(this.#segments.directory));
       metadata.isSynced = true;
-    } else if (logEndOffset <= this.#recoveryPoint && !(this.#directoryChanges > 0 && this.#isDirectoryDirty)) return;
+    } else if (logEndOffset <= this.#recoveryPoint && !this.#isDirectoryDirty) return;
     for (const segment of this.#unflushedSegments()) segment.sync(isFinal || segment !== this.#segments.active);
     epochs.sync();
     this.#syncDirectory();
@@ -159,19 +164,19 @@ export class LogFlusher {
   }
 
   #syncDirectoryInBackground(done: SyncCallback): void {
-    if (!this.#isDirectoryDirty) {
+    if (!this.#needsDirectorySync) {
       done(undefined);
       return;
     }
     const changes = this.#directoryChanges;
     this.#environment.filePool.syncDirectoryInBackground(this.#segments.directory, (error) => {
-      if (error === undefined) this.#syncedDirectoryChanges = Math.max(this.#syncedDirectoryChanges, changes);
+      if (error === undefined) this.#syncedDirectoryChanges = Math.max(this.#syncedDirectoryChanges ?? 0, changes);
       done(error);
     });
   }
 
   #syncDirectory(): void {
-    if (!this.#isDirectoryDirty) return;
+    if (!this.#needsDirectorySync) return;
     this.#environment.fileSystem.syncDirectory(this.#segments.directory);
     this.#syncedDirectoryChanges = this.#directoryChanges;
   }

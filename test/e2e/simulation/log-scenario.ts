@@ -23,7 +23,7 @@ import { describe } from './simulated-cluster.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
 import { TransactionLedger } from './transactions/ledger.ts';
 
-const LOGS_PER_SEED = 12;
+const LOG_COUNT = 12;
 const TOPIC = 'log';
 const DIRECTORY = '/data';
 const STEP_MS = 100;
@@ -32,7 +32,7 @@ const STEP_MS = 100;
 export function runLogScenarios({ seed, trace }: ScenarioOptions): void {
   const random = seededRandom(seed ^ 0x2545f491);
   try {
-    for (let i = 0; i < LOGS_PER_SEED; i++) {
+    for (let i = 0; i < LOG_COUNT; i++) {
       const { constants, policies } = planOf(random.int(2 ** 31));
       simulationHooks.constants = constants;
       new LogScenario(random, policies, (line) => trace?.(`log ${i}: ${line}`)).run();

@@ -461,8 +461,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a flush after a kill does not sync the names of the segments',
     file: `${LOG}/log-flusher.ts`,
-    from: '#syncedDirectoryChanges = -1;',
-    to: '#syncedDirectoryChanges = 0;',
+    from: 'this.#syncedDirectoryChanges === undefined',
+    to: 'false',
   },
   {
     name: 'a kill during a truncation leaves a gap',
