@@ -11,7 +11,6 @@ const read = (path: string): string => readFileSync(join(repository, path), 'utf
 /** The files that choose seeds in another way, with the reasons. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'test/server/log/directories.test.ts': 'the seed only drives a simulated disk, and makes ids',
-  'test/e2e/processes/simulation/cluster.test.ts': 'the soak runs the simulation itself',
   'test/e2e/simulation/main.ts': 'the soak passes the fresh seed as --from',
   'test/cli/ottla/produce/produce.test.ts': 'the seed only drives the partitioner',
 };

@@ -156,6 +156,7 @@ test('a rebalance that waits for a member which ended while the broker was down 
   const first = await start({ topics: [ORDERS], config, dataDir, seed });
   const old = await join(first);
   await until('the first member has its partition', () => old.hasPartitions);
+  await old.freeze();
   await first.close();
   await old.close();
 

@@ -192,7 +192,8 @@ export class Faults {
     const replicated = newestPartitions(this.#cluster).filter(({ replicas }) => replicas.includes(node.id));
     // A reassignment may have taken the damaged replica away.
     const hasDamage = [...node.server.internals.replicaManager.partitions()].some(
-      ({ topicId, partition }) => this.#options.oracle.committed(topicId, partition).damage !== undefined,
+      ({ topicId, partition, log }) =>
+        this.#options.oracle.committed(topicId, partition).damage?.directory === log.directory,
     );
     if (replicated.every(({ isr }) => isr.includes(node.id)) && !hasDamage) this.#forgetful = undefined;
   }

@@ -62,6 +62,12 @@ export class ScriptedMember {
     });
   }
 
+  /** Sends no more requests, but stays connected. */
+  async freeze(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     this.connection.close();
