@@ -56,6 +56,7 @@ export class AlterPartitionSender {
   readonly #options: AlterPartitionSenderOptions;
   readonly #items = new Map<string, AlterPartitionItem>();
   #isInFlight = false;
+  #lastErrorName: string | undefined;
   #isClosed = false;
 
   constructor(options: AlterPartitionSenderOptions) {
@@ -88,7 +89,10 @@ export class AlterPartitionSender {
       this.#isInFlight = false;
       if (this.#isClosed) return;
       // For example, STALE_BROKER_EPOCH while this broker registers again.
-      if (result instanceof KafkaError) logger.warn(`the controller refused an ISR change: ${result.errorName}`);
+      const errorName = result instanceof KafkaError ? result.errorName : undefined;
+      if (errorName && errorName !== this.#lastErrorName)
+        logger.warn(`the controller refused an ISR change: ${errorName}`);
+      this.#lastErrorName = errorName;
       if (!(result instanceof KafkaError) && this.#handleResponse(sent, result)) this.#send();
       else clock.schedule(RETRY_BACKOFF_MS, () => this.#send());
     });

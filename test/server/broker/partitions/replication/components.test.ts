@@ -185,7 +185,7 @@ describe('the throttle of a reassignment', () => {
 describe('requests to the controller', () => {
   const update = { leaderEpoch: 1, partitionEpoch: 4, leaderRecoveryState: 0, isr: [{ brokerId: 1, brokerEpoch: 9 }] };
 
-  function alterPartitions() {
+  function alterPartitions(logger = silentLogger) {
     const clock = new SimulatedClock();
     const requests: AlterPartitionRequest[] = [];
     const answers: ((codes: Record<number, number>) => void)[] = [];
@@ -193,7 +193,7 @@ describe('requests to the controller', () => {
     const sender = new AlterPartitionSender({
       nodeId: 1,
       clock,
-      logger: silentLogger,
+      logger,
       brokerEpoch: () => 9,
       channel: {
         alterPartition: (request, done) => {
@@ -277,6 +277,17 @@ describe('requests to the controller', () => {
     clock.runFor(50);
     expect(requests[2]?.topics[0]?.partitions.map(({ partitionIndex }) => partitionIndex)).toEqual([1]);
     expect(Object.keys(outcomes)).toEqual(['0']);
+  });
+
+  test('a rejection that repeats is logged once', () => {
+    const warnings: string[] = [];
+    const { clock, rejections, submit } = alterPartitions({ ...silentLogger, warn: (line) => warnings.push(line) });
+    submit(0);
+    for (let i = 0; i < 3; i++) {
+      clock.runFor(50);
+      rejections[i]?.(new KafkaError('STALE_BROKER_EPOCH'));
+    }
+    expect([rejections.length, warnings.length]).toEqual([3, 1]);
   });
 
   test('the newest log directory of each replica is sent in one request, again until the controller accepts it', () => {
