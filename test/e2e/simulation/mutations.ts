@@ -1,4 +1,5 @@
 import { OPERATION_MUTATIONS } from '../../admin/operations/mutations.ts';
+import { BLIND_MUTATIONS } from './blind-mutations.ts';
 import { CLIENT_MUTATIONS } from './clients/mutations.ts';
 import { IDLE_MUTATIONS } from './idle-mutations.ts';
 import { REGISTRY_MUTATIONS } from './registry/mutations.ts';
@@ -366,6 +367,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...CLIENT_MUTATIONS,
   ...IDLE_MUTATIONS,
   ...REVERTED_FIXES,
+  ...BLIND_MUTATIONS,
   ...REGISTRY_MUTATIONS,
   ...OPERATION_MUTATIONS,
 ];

@@ -177,7 +177,9 @@ test('an init script sees the existing topics, deletes none, and sets a guessed 
 
 test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of the service', async () => {
   const before = running();
-  expect((await run('compose exec west sh -c', 'echo acks=stored > /opt/kafka/config/producer.properties')).code).toBe(0);
+  expect((await run('compose exec west sh -c', 'echo acks=stored > /opt/kafka/config/producer.properties')).code).toBe(
+    0,
+  );
   const line = `exec ${process.execPath} ${repository}/bin/ottla compose exec -e MORE=x west bash`;
   const terminal = new BackgroundProcess('script', ['-qfec', line, '/dev/null'], {
     cwd,
