@@ -91,9 +91,10 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         expect((await fetch(`${broker.url}/_/topics`, { method: 'POST', body })).status).toBe(200);
       }
       const page = await openPage(browser, `${broker.url}/topics`);
+      // A row has `content-visibility: auto`. After a move it has no `innerText` until the next frame, unlike `textContent`.
       const names = async (): Promise<string[]> =>
-        (await page.getByRole('list', { name: 'Topics' }).getByRole('link').allInnerTexts()).map(
-          (text) => text.split(/\s/)[0] ?? '',
+        (await page.getByRole('list', { name: 'Topics' }).locator('.with-name').allTextContents()).map((text) =>
+          text.trim(),
         );
       await page.getByRole('link', { name: /pears/ }).waitFor();
       expect(await names()).toEqual(['apples', 'pears', 'plums']);
