@@ -1,5 +1,6 @@
 // Builds dist/ and the launchers in bin/. --types adds the library's type declarations; --readable keeps names for debugging.
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { buildBundles } from './build/bundles.mjs';
 import { writeLaunchers } from './build/launchers.mjs';
@@ -16,6 +17,8 @@ const [bundles, page] = await Promise.all([
   buildPage(),
 ]);
 writeLicenses([...bundles.inputs, ...Object.keys(page.metafile.inputs)]);
+// The code of jq-wasm looks for this file below its own directory.
+cpSync(createRequire(import.meta.url).resolve('jq-wasm/jq.wasm'), join(dist, 'packages/build/jq.wasm'));
 // launch.cjs comes last, because bin/ottla takes it as the sign of a finished build.
 for (const { path, contents } of bundles.files) {
   mkdirSync(dirname(path), { recursive: true });

@@ -2,6 +2,7 @@
 // because Node can then keep their compiled code (src/cli/load-bundle.ts), and every test runner can load the library.
 // They have no `import()`, which jest supports only with a flag.
 import { createHash } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { PARTIAL_BUNDLES } from './partial-bundles.mjs';
 import { build, manifest, oldestNode, root } from './project.mjs';
@@ -26,7 +27,7 @@ const common = {
 };
 
 /** Large packages that few runs need. Each is a file in dist/packages, which is read at its first `import()`. */
-const LATE_PACKAGES = ['inquirer', 'yaml', 'just-bash/browser', 'jq-wasm/inline'];
+const LATE_PACKAGES = ['inquirer', 'yaml', 'just-bash/browser', 'jq-wasm'];
 const lateFile = (/** @type {string} */ name) => `packages/${name.split('/')[0]}`;
 const latePackages = {
   name: 'late-packages',
@@ -85,6 +86,8 @@ export async function buildBundles(overrides) {
       alias: {
         '@inquirer/external-editor': './scripts/build/no-editor.mjs',
         turndown: './scripts/build/no-turndown.mjs',
+        // Its ES module needs `import.meta`.
+        'jq-wasm': createRequire(import.meta.url).resolve('jq-wasm'),
       },
       // just-bash reads this global as it loads, which makes Node load its HTTP client. Scripts have no network.
       define: { 'globalThis.Headers': 'undefined' },

@@ -175,6 +175,10 @@ test('an init script sees the existing topics, deletes none, and sets a guessed 
   ]);
 });
 
+test('the built package finds the WebAssembly of jq', async () => {
+  expect(await run('compose exec west sh -c', 'echo [7] | jq .[0]')).toMatchObject({ code: 0, stdout: '7\n' });
+});
+
 test.skipIf(!HAS_PTY)('the shell has the variables, and stops only the node of the service', async () => {
   const before = running();
   expect((await run('compose exec west sh -c', 'echo acks=stored > /opt/kafka/config/producer.properties')).code).toBe(

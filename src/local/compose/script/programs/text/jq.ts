@@ -1,5 +1,5 @@
 /** Runs the real jq, compiled to WebAssembly. That has no files and no variables, so they are passed as input and arguments. */
-import type { Jq } from 'jq-wasm/inline';
+import type { Jq } from 'jq-wasm';
 import { reject } from '../../bash/rejected-forms.ts';
 import { Options } from './options.ts';
 import { eachInput, type Io, readFile, type Tool } from './tool.ts';

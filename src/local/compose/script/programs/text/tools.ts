@@ -6,7 +6,7 @@ const headOrTail = async () => (await import('./lines.ts')).headOrTail;
 let jq: Promise<Tool> | undefined;
 
 async function loadJq(): Promise<Tool> {
-  const [{ jqTool }, { loadJq: load }] = await Promise.all([import('./jq.ts'), import('jq-wasm/inline')]);
+  const [{ jqTool }, { loadJq: load }] = await Promise.all([import('./jq.ts'), import('jq-wasm')]);
   return jqTool(await load());
 }
 
