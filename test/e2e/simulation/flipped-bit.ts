@@ -8,13 +8,13 @@ import type { SimulatedFileSystem } from './simulated-file-system.ts';
 const isCovered = (byte: number): boolean =>
   (byte >= batch.BATCH_LENGTH_AT && byte < batch.PARTITION_LEADER_EPOCH_AT) || byte >= batch.MAGIC_AT;
 
-export interface FlippedBatch extends Omit<DamagedRecords, 'secretUntilMs'> {
-  /** The batch as it was before. */
-  readonly bytes: Buffer;
+export interface FlippedBatches extends Omit<DamagedRecords, 'secretUntilMs'> {
+  /** The batches as they were before. */
+  readonly batches: readonly Buffer[];
 }
 
 /**
- * Flips a bit in a committed batch of a log that is not open. Sealed segments come first: a starting broker does not read
+ * Flips a bit in a committed batch, or in two neighbors, of a log that is not open. Sealed segments come first: a starting broker does not read
  * them, so that it must find the damage later. Returns the records that this destroys, or undefined when there is no
  * committed batch.
  */
@@ -22,7 +22,7 @@ export function flipBitOf(
   log: Pick<PartitionLog, 'directory' | 'highWatermark' | 'logStartOffset' | 'logEndOffset'>,
   disk: SimulatedFileSystem,
   random: Random,
-): FlippedBatch | undefined {
+): FlippedBatches | undefined {
   const { directory, highWatermark, logStartOffset } = log;
   // An empty log may have no directory yet.
   if (log.logEndOffset === 0) return undefined;
@@ -43,20 +43,19 @@ export function flipBitOf(
   const markers = found.flatMap(({ bytes, at }, i) => (batch.isControl(bytes, at) ? [i] : []));
   const marker = markers.length > 0 && random.int(2) === 0 ? markers.at(-1 - random.int(2)) : undefined;
   const index = marker ?? random.int(Math.max(1, sealedCount || found.length));
-  const hit = found[index];
-  if (hit === undefined) return undefined;
-  const { path, at, bytes } = hit;
-  let byte = 0;
-  while (!isCovered(byte)) byte = random.int(batch.batchSizeBytes(bytes, at));
-  disk.flipBit(path, at + byte, random.int(8));
+  const hits = found.slice(index, index + 1 + random.int(2)).filter(({ path }) => path === found[index]?.path);
+  const batches = hits.map(({ path, at, bytes }) => {
+    const sizeBytes = batch.batchSizeBytes(bytes, at);
+    let byte = 0;
+    while (!isCovered(byte)) byte = random.int(sizeBytes);
+    disk.flipBit(path, at + byte, random.int(8));
+    return bytes.subarray(at, at + sizeBytes);
+  });
+  const [first, last] = [batches[0], batches.at(-1)];
+  if (first === undefined || last === undefined) return undefined;
   // Compaction may have left a hole after the batch. It counts as damaged, too, because nobody can tell where the batch
   // ended.
-  const next = found[index + 1];
-  const nextOffset = next === undefined ? batch.lastOffset(bytes, at) + 1 : batch.baseOffset(next.bytes, next.at);
-  return {
-    directory,
-    firstOffset: batch.baseOffset(bytes, at),
-    nextOffset,
-    bytes: bytes.subarray(at, at + batch.batchSizeBytes(bytes, at)),
-  };
+  const next = found[index + hits.length];
+  const nextOffset = next === undefined ? batch.lastOffset(last, 0) + 1 : batch.baseOffset(next.bytes, next.at);
+  return { directory, firstOffset: batch.baseOffset(first, 0), nextOffset, batches };
 }

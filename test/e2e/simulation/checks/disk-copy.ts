@@ -3,12 +3,13 @@ import { attempt } from '../../../../src/common/base/errors.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
 import type { Random } from '../../../../src/common/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../../src/common/configs/topic-configs.ts';
+import { baseOffset } from '../../../../src/common/records/record-batch.ts';
 import { LogManager } from '../../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
 import { FilePool } from '../../../../src/server/log/segments/file-pool.ts';
 import { offsetFileName } from '../../../../src/server/log/segments/log-files.ts';
 import { refreshBackup, type StoppedBroker, spoilSideFiles } from '../file-damage.ts';
-import { type FlippedBatch, flipBitOf } from '../flipped-bit.ts';
+import { type FlippedBatches, flipBitOf } from '../flipped-bit.ts';
 import { pick } from '../plan.ts';
 import type { SimulatedClock } from '../simulated-clock.ts';
 import { describe } from '../simulated-cluster.ts';
@@ -26,7 +27,7 @@ export interface Expected extends KeptLog {
   config: LogConfig;
   /** A segment that was removed. The log must report that, until `restore` has put it back. */
   lost?: { readonly offset: number; restore: (() => void) | undefined } | undefined;
-  flipped?: FlippedBatch | undefined;
+  flipped?: FlippedBatches | undefined;
 }
 
 export interface DiskCopyOptions {
@@ -208,7 +209,7 @@ export class DiskCopy {
     }
   }
 
-  /** Gives the log its damaged batch back, as another replica would, at any step of a compaction. */
+  /** Gives the log its damaged batches back one by one, as another replica would, at any step of a compaction. */
   #repair(manager: LogManager, log: PartitionLog, expected: Expected): string | undefined {
     const { flipped, committed } = expected;
     const { clock, random } = this.#options;
@@ -217,10 +218,13 @@ export class DiskCopy {
     const problem = committed.wrongOutcome(log, true);
     manager.cleaner.start();
     for (let steps = random.int(2) * random.int(60); steps > 0; steps--) clock.step();
-    attempt(() => log.read(flipped.firstOffset, 1, log.logEndOffset, true));
-    const damage = log.corruptions.find(({ nextOffset }) => nextOffset > flipped.firstOffset);
-    if (damage === undefined) return 'does not notice that';
-    log.replaceCorruptRange(damage, [flipped.bytes]);
+    const offsets = flipped.batches.map((bytes) => baseOffset(bytes, 0));
+    for (const [i, offset] of offsets.entries()) {
+      attempt(() => log.read(offset, 1, log.logEndOffset, true));
+      const damage = log.corruptions.find(({ nextOffset }) => nextOffset > offset);
+      if (damage === undefined) return 'does not notice that';
+      log.replaceCorruptRange(damage, flipped.batches.slice(i, i + 1), offsets[i + 1]);
+    }
     this.#history.push('a repair');
     clock.runFor(CLEANER_BACKOFF_MS);
     manager.cleaner.stop();

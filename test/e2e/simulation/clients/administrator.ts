@@ -141,6 +141,7 @@ export class Administrator {
       () => this.#changePolicy() || this.#deleteTopic(),
       () => this.#changePolicy() || this.#deleteRecords(),
       () => this.#addVoter() || this.#removeVoter(),
+      () => this.#addVoter() || this.#removeVoter() || this.#electLeader(),
       () => this.#electLeader(),
       () => this.#throttle(),
       () => this.#upgradeQuorum() || this.#addVoter() || this.#removeVoter(),
