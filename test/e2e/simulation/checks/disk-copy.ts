@@ -254,17 +254,18 @@ export class DiskCopy {
       return undefined;
     }
     const isMixed = committed.isCompacted && this.#history.some((step) => step.includes('backup'));
-    const report = manager.corruptionRegistry
-      .entriesOf(expected)
-      .find(
-        ({ kind, foundMs, firstOffset }) =>
-          kind !== 'rebuilt' &&
-          !(kind === 'undecided' && isMixed) &&
-          foundMs >= this.#startMs &&
-          firstOffset >= expected.start &&
-          firstOffset < expected.end,
-      );
+    const reports = manager.corruptionRegistry.entriesOf(expected);
+    const report = reports.find(
+      ({ kind, foundMs, firstOffset }) =>
+        kind !== 'rebuilt' &&
+        !(kind === 'undecided' && isMixed) &&
+        foundMs >= this.#startMs &&
+        firstOffset >= expected.start &&
+        firstOffset < expected.end,
+    );
     if (report !== undefined && !mayHaveGaps) return `has all its records, but reports: ${report.message}`;
+    // The backup has brought back a transaction without its marker, so read_committed rightly fails (docs/reference/storage-damage.md).
+    if (isMixed && reports.some(({ kind }) => kind === 'undecided')) return undefined;
     return (
       sideFileProblem(log, committed, random) ?? (this.#isIntact ? cleanerCheckpointProblem(log, committed) : undefined)
     );
