@@ -1,6 +1,7 @@
 import { randomUuid } from '../../../src/common/base/random.ts';
 import type { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
+import { durableMetadataEnd } from './checks/durable-quorum.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { damageMetadata, loseMiddleSegment, loseRecords } from './file-damage.ts';
 import { flipBitOf } from './flipped-bit.ts';
@@ -449,8 +450,7 @@ export class Faults {
     if (!this.#canBeReplaced(node) || (node.isController && (beganAlone || Math.min(...voterCounts) < 3))) return false;
     // A voter takes damage in its last batch for a torn write, and votes as if it had never had that batch.
     const endOffset = node.server?.internals.raft.logEndOffset ?? 0;
-    const lacksRecords = (voter: SimulatedNode): boolean =>
-      (voter.server?.internals.raft.logEndOffset ?? 0) < endOffset;
+    const lacksRecords = (voter: SimulatedNode): boolean => durableMetadataEnd(this.#cluster, voter) < endOffset;
     if (node.isController && this.#cluster.controllers.some(lacksRecords)) return false;
     this.#forgetful = { node, life: node.life };
     this.#metadataEndAtLoss = endOffset;
