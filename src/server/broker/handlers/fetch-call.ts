@@ -8,6 +8,7 @@ import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '.
 import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
+import { DEBUGGING_REPLICA_ID, isRepairClient, throwIfSkipped } from '../partitions/replication/replica-reader.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import { isCleanerClient, syncedHighWatermark } from '../partitions/replication/replicated-offsets.ts';
 import { byRank, type CachedPartition } from '../requests/fetch-partitions.ts';
@@ -58,6 +59,8 @@ export class FetchCall {
   readonly #requireLeader: boolean;
   /** True when the cleaner of another broker asks for high watermarks. */
   readonly #isCleaner: boolean;
+  /** True when another broker reads records to repair its replica. */
+  readonly #isRepair: boolean;
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #fetchHistories: FetchHistories | undefined;
   readonly #messageSets: MessageSetFetch | undefined;
@@ -87,7 +90,9 @@ export class FetchCall {
     this.#replicaId = hasReplicaState ? request.replicaState.replicaId : request.replicaId;
     this.#replicaEpoch = hasReplicaState ? request.replicaState.replicaEpoch : -1;
     this.#isCleaner = isCleanerClient(context.clientId) && context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
-    this.#isolation = this.#isFollower
+    this.#isRepair = isRepairClient(context.clientId) && context.access.authorize('CLUSTER_ACTION', 'CLUSTER');
+    const readsToLogEnd = this.#isFollower || (this.#isRepair && this.#replicaId === DEBUGGING_REPLICA_ID);
+    this.#isolation = readsToLogEnd
       ? 'logEnd'
       : request.isolationLevel === READ_COMMITTED
         ? 'lastStableOffset'
@@ -334,6 +339,8 @@ export class FetchCall {
           allocate,
           !this.#services.leniencies.has('whole-batches'),
         );
+      if (this.#isRepair && read.records !== undefined)
+        throwIfSkipped(partition, fetchOffset, this.#isolation, read.records);
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }

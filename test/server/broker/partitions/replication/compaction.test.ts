@@ -571,3 +571,68 @@ test('stray bytes between two segments are removed while the partition is idle',
   await cluster.untilInSync(2);
   await cluster.until('they are gone', () => cluster.disk(2).fileSizeBytes(path) === bytes.length);
 });
+
+/** Kills a broker, and empties the segment of its log that has `offset`. */
+function killAndLoseSegment(cluster: CompactedCluster, id: number, offset: number): void {
+  const { logManager } = cluster.get(id);
+  const { directory, segmentBaseOffsets } = cluster.get(id).partition().log;
+  logManager.checkpoint();
+  cluster.kill(id);
+  const baseOffset = segmentBaseOffsets.findLast((each) => each <= offset) ?? 0;
+  cluster
+    .disk(id)
+    .open(`${directory}/${offsetFileName(baseOffset, '.log')}`, 'write')
+    .truncate(0);
+}
+
+test('a replica keeps the only copy of a segment that its leader has lost', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  for (const key of ['precious', 'tail']) {
+    await cluster.compactOn(1, 2);
+    await cluster.write(key, 'v');
+  }
+  await cluster.run(CLEANING_MS);
+  killAndLoseSegment(cluster, 2, Infinity);
+  await cluster.untilInSync(1);
+  killAndLoseSegment(cluster, 1, 4);
+  cluster.start(1);
+  expect((await cluster.untilLed()).partition().log.corruptions).toMatchObject([{ kind: 'missing' }]);
+  cluster.start(2);
+  await cluster.untilInSync(2);
+  expect(cluster.recordsOn(2)).toContain('precious');
+  await cluster.until('the leader is repaired', () => cluster.get(1).partition().log.corruptions.length === 0, 100_000);
+  await cluster.untilInSync(2);
+  for (const id of [1, 2]) expect(cluster.recordsOn(id)).toEqual(expect.arrayContaining(['precious', 'tail']));
+});
+
+test('a replica keeps the only good copy of a record whose bytes have changed on its leader', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.compactOn(1, 2);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  killAndLoseSegment(cluster, 2, Infinity);
+  await cluster.untilInSync(1);
+  cluster.disk(1).flipBit(`/simulated-1/t-0/${offsetFileName(0, '.log')}`, BATCH_HEADER_SIZE + 8, 0);
+  cluster.start(2);
+  await cluster.untilInSync(2);
+  expect(cluster.recordsOn(2)).toContain('deleted');
+});
+
+test('a replica keeps the only good copy of a record above the high watermark of a restarted leader', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.compactOn(1, 2);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  killAndLoseSegment(cluster, 2, Infinity);
+  await cluster.untilInSync(1);
+  cluster.get(1).logManager.checkpoint();
+  cluster.kill(1);
+  cluster.disk(1).remove('/simulated-1/replication-offset-checkpoint');
+  cluster.disk(1).flipBit(`/simulated-1/t-0/${offsetFileName(0, '.log')}`, BATCH_HEADER_SIZE + 8, 0);
+  cluster.minInsyncReplicas = 2;
+  cluster.start(1);
+  expect((await cluster.untilLed()).partition().log.highWatermark).toBe(0);
+  cluster.start(2);
+  await cluster.run(5000);
+  expect(cluster.recordsOn(2)).toContain('deleted');
+});
