@@ -7,7 +7,7 @@ import * as recordBatch from '../../../../common/records/record-batch.ts';
 import type { LogCorruption } from '../../../log/recovery/log-corruption.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
-import { type ReplicaHealth, ReplicaReader } from './replica-reader.ts';
+import { type ReplicaHealth, ReplicaReader, repairClientId } from './replica-reader.ts';
 
 export interface CorruptionRepairOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger'> {
   readonly requestTimeoutMs: number;
@@ -165,8 +165,8 @@ export class CorruptionRepair {
         finish(() => false);
       } else if (!mayMixCompactions(partition, corruption, replacement)) finish(replace);
       else {
-        // Two damaged replicas can only repair each other in place.
-        reader.checkHealth((health) =>
+        // Replicas that are all damaged can only repair each other in place.
+        this.#findUndamaged(partition, [source, ...sources], (health) =>
           finish(() => health !== 'unknown' && !(health === 'whole' && this.#options.rebuild(partition)) && replace()),
         );
       }
@@ -175,15 +175,33 @@ export class CorruptionRepair {
 
   #openReader(partition: Partition, brokerId: number): ReplicaReader {
     const { nodeId, requestTimeoutMs, openChannel } = this.#options;
-    return new ReplicaReader(partition, openChannel(`broker-${nodeId}-repair`, brokerId), requestTimeoutMs);
+    return new ReplicaReader(partition, openChannel(repairClientId(nodeId), brokerId), requestTimeoutMs);
   }
 
   /** Finds out whether the leader can replace all records of the local log. */
   checkLeader(partition: Partition, done: (health: ReplicaHealth) => void): void {
-    const reader = this.#openReader(partition, partition.registration.leader);
+    const { leader } = partition.registration;
+    // Another replica will repair a damaged leader, so the local log is not the last copy.
+    this.#findUndamaged(partition, this.#sourceReplicas(partition), (health, source) =>
+      done(health === 'whole' && source !== leader ? 'unknown' : health),
+    );
+  }
+
+  /** Calls `done` with the first of the replicas that shows no damage, or with `damaged` when all do. */
+  #findUndamaged(
+    partition: Partition,
+    [source, ...others]: readonly number[],
+    done: (health: ReplicaHealth, source?: number) => void,
+  ): void {
+    if (source === undefined) {
+      done('damaged');
+      return;
+    }
+    const reader = this.#openReader(partition, source);
     reader.checkHealth((health) => {
       reader.close();
-      done(health);
+      if (health === 'damaged' && !this.#isClosed) this.#findUndamaged(partition, others, done);
+      else done(health, source);
     });
   }
 

@@ -1,6 +1,6 @@
 /** Goal: the cleaners keep tombstones and transaction markers until every replica has them, and remove them afterwards. */
 import { dirname } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
 import { BATCH_HEADER_SIZE, batchSizeBytes, MAGIC_AT } from '../../../../../src/common/records/record-batch.ts';
@@ -603,6 +603,51 @@ test('a replica keeps the only copy of a segment that its leader has lost', asyn
   await cluster.until('the leader is repaired', () => cluster.get(1).partition().log.corruptions.length === 0, 100_000);
   await cluster.untilInSync(2);
   for (const id of [1, 2]) expect(cluster.recordsOn(id)).toEqual(expect.arrayContaining(['precious', 'tail']));
+});
+
+/** Returns a function that lets the repair begin. */
+function damageWithoutRepair(cluster: CompactedCluster, id: number, offset: number): () => void {
+  const { repair } = cluster.get(id).replicaManager.replication;
+  const maybeRepair = vi.spyOn(repair, 'maybeRepair').mockReturnValue();
+  damage(cluster, id, offset);
+  return () => {
+    maybeRepair.mockRestore();
+    repair.maybeRepair(cluster.get(id).partition());
+  };
+}
+
+test('a damaged replica takes no records from a damaged leader while a third one is whole', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  await cluster.deleteAndCompactOn(1);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  const repairLeader = damageWithoutRepair(cluster, 1, 10);
+  damage(cluster, 2, 3);
+  await cluster.run(CLEANING_MS);
+  repairLeader();
+  const logs = [1, 2].map((id) => cluster.get(id).partition().log);
+  await cluster.until('both are repaired', () => logs.every((log) => log.corruptions.length === 0), 100_000);
+  await cluster.untilInSync(3);
+  const records = cluster.recordsOn(2);
+  expect(records.includes('deleted')).toBe(records.includes('tombstone'));
+});
+
+test('a replica that has lost a tombstone waits for the repair of its leader by a third one', async () => {
+  const cluster = await CompactedCluster.of([1, 2, 3]);
+  cluster.get(2).logManager.cleaner.remove(cluster.get(2).partition().log);
+  cluster.get(2).partition().log.roll();
+  await cluster.deleteAndCompactOn(1, 3);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  expect(cluster.recordsOn(1)).toEqual([...CLEAN, 'tail']);
+  killAndLoseSegment(cluster, 2, Infinity);
+  await cluster.untilInSync(2);
+  const repairLeader = damageWithoutRepair(cluster, 1, 0);
+  cluster.start(2);
+  await cluster.run(5000);
+  repairLeader();
+  await cluster.untilInSync(3);
+  expect(cluster.recordsOn(2)).not.toContain('deleted');
 });
 
 test('a replica keeps the only good copy of a record whose bytes have changed on its leader', async () => {
