@@ -229,7 +229,8 @@ export class Partition {
     if (first !== undefined && this.isOrWasCompacted) {
       this.#isCopying = true;
       this.#sourceId = undefined;
-      this.log.isIncomplete = true;
+      // A full disk must not keep the replica from following. It is marked again when it starts over.
+      attempt(() => (this.log.isIncomplete = true));
     } else if (first !== undefined) this.log.truncateTo(first.firstOffset);
   }
 

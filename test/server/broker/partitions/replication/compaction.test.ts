@@ -650,6 +650,21 @@ test('a replica that has lost a tombstone waits for the repair of its leader by 
   expect(cluster.recordsOn(2)).not.toContain('deleted');
 });
 
+test('a compacted replica with a gap follows its leader when its full disk has space again', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  for (let round = 0; round < 2; round++) await cluster.compactOn(1, 2);
+  killAndLoseSegment(cluster, 2, 0);
+  await cluster.untilInSync(1);
+  cluster.start(2);
+  cluster.disk(2).failure = 'ENOSPC';
+  cluster.disk(2).faultyPath = '/simulated-2/t-0';
+  await cluster.until('it is loaded', () => cluster.get(2).replicaManager.get('t', 0) !== undefined);
+  expect(cluster.get(2).partition().log.corruptions).toMatchObject([{ kind: 'missing' }]);
+  await cluster.run(CLEANING_MS);
+  cluster.disk(2).failure = undefined;
+  await cluster.untilInSync(2);
+});
+
 test('a replica keeps the only good copy of a record whose bytes have changed on its leader', async () => {
   const cluster = await CompactedCluster.of([1, 2]);
   await cluster.compactOn(1, 2);
