@@ -168,8 +168,8 @@ export class LostReplicas {
     } else if (recovery.phase !== 'suspect') this.#finishRecovery(partition, recovery);
   }
 
-  #directoryOf({ registration: { directories, replicas } }: Partition): Uuid {
-    return directories[replicas.indexOf(this.#options.nodeId)] ?? UNASSIGNED_DIRECTORY;
+  #directoryOf({ registration: { directories, replicas } }: Partition, id = this.#options.nodeId): Uuid {
+    return directories[replicas.indexOf(id)] ?? UNASSIGNED_DIRECTORY;
   }
 
   // True when the controller has elected this replica and nobody can take over, or would elect it if its data dir were online.
@@ -317,7 +317,9 @@ export class LostReplicas {
       return;
     }
     let best = { id: nodeId, endOffset: readableEndOf(partition), latestEpoch: partition.log.latestEpoch ?? -1 };
-    for (const id of others) {
+    // The first of equal logs wins. Another lost replica reports the end of its log even if its last records are missing.
+    const isLost = (id: number): number => Number(this.#directoryOf(partition, id) === LOST_DIRECTORY);
+    for (const id of others.toSorted((one, other) => isLost(one) - isLost(other))) {
       const end = endOf(id);
       if (end !== undefined && isBetter(end, best, recovery.formerEndOffset ?? 0)) best = { id, ...end };
     }

@@ -665,6 +665,36 @@ test('a compacted replica with a gap follows its leader when its full disk has s
   await cluster.untilInSync(2);
 });
 
+test.each([
+  [
+    [1, 2],
+    [1, 2],
+  ],
+  [[1, 2, 3], [3]],
+])('of the replicas %j, two have lost their last segment after a clean stop: one of %j leads', async (ids, leaders) => {
+  const cluster = new CompactedCluster();
+  onTestFinished(() => cluster.close());
+  cluster.logConfig = { cleanupPolicy: ['compact'], minCompactionLagMs: 3_600_000 };
+  await cluster.withTopic([ids]);
+  for (const value of ['a', 'b']) {
+    for (const id of ids) cluster.get(id).partition().log.roll();
+    await cluster.write(value, 'v');
+    await cluster.run(CLEANING_MS);
+  }
+  for (const id of ids.toReversed()) {
+    await cluster.untilInSync(id);
+    cluster.get(id).logManager.close(1);
+    cluster.kill(id);
+  }
+  for (const id of [1, 2])
+    cluster
+      .disk(id)
+      .open(`/simulated-${id}/t-0/${offsetFileName(1, '.log')}`, 'write')
+      .truncate(0);
+  cluster.start(...ids);
+  expect(leaders).toContain((await cluster.untilLed()).id);
+});
+
 test('a replica keeps the only good copy of a record whose bytes have changed on its leader', async () => {
   const cluster = await CompactedCluster.of([1, 2]);
   await cluster.compactOn(1, 2);
