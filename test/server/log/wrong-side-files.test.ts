@@ -424,6 +424,31 @@ test('an abort is indexed while the index from before a truncation is still bein
   expect(broker.disk.fileSizeBytes(pathOf(0, '.txnindex'))).toBeGreaterThan(0);
 });
 
+test('a running sync does not create the transaction index again that a truncation has removed', () => {
+  const broker = new Broker();
+  broker.add('a=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  const marker = { producerId: 1, producerEpoch: 0, isCommit: false, coordinatorEpoch: 0 };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.log.roll();
+  broker.log.truncateTo(1);
+  broker.clock.runFor(1000);
+  expect(broker.disk.exists(pathOf(0, '.txnindex'))).toBe(false);
+});
+
+test('a segment whose truncation was undone does not replace the newer segment that it reaches into', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=old c=old');
+  const untruncated = broker.disk.readFile(pathOf(0));
+  broker.log.truncateTo(1);
+  broker.log.roll();
+  broker.add('b=2 c=3', 1);
+  broker.log.roll();
+  broker.kill();
+  broker.disk.writeFileAtomically(pathOf(0), untruncated);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

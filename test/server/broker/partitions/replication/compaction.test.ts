@@ -1,23 +1,26 @@
 /** Goal: the cleaners keep tombstones and transaction markers until every replica has them, and remove them afterwards. */
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { fetchRequest } from '../../../../../src/common/protocol/messages/01-fetch.ts';
 import { BatchBuilder, type BatchOptions } from '../../../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
 import { BATCH_HEADER_SIZE, batchSizeBytes, MAGIC_AT } from '../../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
 import { operationBit } from '../../../../../src/common/security/acls/authorizer.ts';
 import { logOperations } from '../../../../../src/server/broker/force/log-operations.ts';
+import type { ReplicaHealth } from '../../../../../src/server/broker/partitions/replication/replica-reader.ts';
 import { offsetFileName } from '../../../../../src/server/log/segments/log-files.ts';
 import { compact } from '../../../../../src/services/test-api/force/cleanup.ts';
 import { batchesOf } from '../../../../e2e/simulation/checks/committed-partition.ts';
 import { keyAt } from '../../../../e2e/simulation/clients/simulated-record.ts';
 import { markerOutcome } from '../../../../e2e/simulation/transactions/read-committed.ts';
-import { CONTROLLER, ReplicaCluster } from './replica-cluster.ts';
+import { CONTROLLER, ReplicaCluster, roundTrip } from './replica-cluster.ts';
 
 /** Several rounds of the cleaner, and more than `delete.retention.ms`. */
 const CLEANING_MS = 800;
 const HELD = ['tombstone', 'aborted marker', 'committed marker', 'replaced', 'filler'];
 const CLEAN = ['replaced', 'filler'];
+const NOT_YET_COMPACTED = { cleanupPolicy: ['compact'], minCompactionLagMs: 3_600_000 } as const;
 
 class CompactedCluster extends ReplicaCluster {
   /** Begins with a key and two open transactions on all replicas. */
@@ -433,6 +436,9 @@ test.each([
   expect(replica.log.corruptions).toMatchObject([{ kind: 'missing', firstOffset: 1 }]);
   replica.becomeFollower({ ...replica.registration, leader: 1, leaderEpoch: 99, isr: [1], elr: [], ...change });
   expect(replica.log.logEndOffset).toBe(logEndOffset);
+  // It may have fetched in this epoch, so the leader may be adding it to the ISR.
+  replica.becomeFollower({ ...replica.registration, elr: [] });
+  expect(replica.log.logEndOffset).toBe(logEndOffset);
 });
 
 test('a damaged replica keeps its records until it knows that it has left the ISR', async () => {
@@ -552,25 +558,29 @@ test('a compacted replica with damage above its high watermark misses no tombsto
   expect(cluster.recordsOn(2)).toEqual(CLEAN);
 });
 
-test('stray bytes between two segments are removed while the partition is idle', async () => {
-  const cluster = new ReplicaCluster();
-  onTestFinished(() => cluster.close());
-  await cluster.withTopic([[1, 2]]);
-  const produced = cluster.produce(await cluster.untilLed(), ['a']);
-  await cluster.until('it is acknowledged', () => produced.outcome === 'NONE');
-  await cluster.run(CLEANING_MS);
-  const { log } = cluster.get(2).partition();
-  log.roll();
-  cluster.get(2).logManager.close(1);
-  cluster.kill(2);
-  await cluster.untilInSync(1);
-  const path = `${log.directory}/${offsetFileName(0, '.log')}`;
-  const bytes = cluster.disk(2).readFile(path);
-  cluster.disk(2).writeFileAtomically(path, Buffer.concat([bytes, Buffer.alloc(50, 1)]));
-  cluster.start(2);
-  await cluster.untilInSync(2);
-  await cluster.until('they are gone', () => cluster.disk(2).fileSizeBytes(path) === bytes.length);
-});
+test.each([{}, NOT_YET_COMPACTED])(
+  'stray bytes between two segments are removed while idle, with %j',
+  async (config) => {
+    const cluster = new CompactedCluster();
+    onTestFinished(() => cluster.close());
+    cluster.logConfig = config;
+    await cluster.withTopic([[1, 2]]);
+    await cluster.write('a', 'v');
+    await cluster.run(CLEANING_MS);
+    const { log } = cluster.get(2).partition();
+    log.roll();
+    cluster.get(2).logManager.close(1);
+    cluster.kill(2);
+    await cluster.untilInSync(1);
+    const path = `${log.directory}/${offsetFileName(0, '.log')}`;
+    const bytes = cluster.disk(2).readFile(path);
+    cluster.disk(2).writeFileAtomically(path, Buffer.concat([bytes, Buffer.alloc(50, 1)]));
+    cluster.start(2);
+    await cluster.untilInSync(2);
+    await cluster.until('they are gone', () => cluster.disk(2).fileSizeBytes(path) === bytes.length);
+    expect(cluster.story.join()).not.toContain('the replica is incomplete');
+  },
+);
 
 /** Kills a broker, and empties the segment of its log that has `offset`. */
 function killAndLoseSegment(cluster: CompactedCluster, id: number, offset: number): void {
@@ -674,7 +684,7 @@ test.each([
 ])('of the replicas %j, two have lost their last segment after a clean stop: one of %j leads', async (ids, leaders) => {
   const cluster = new CompactedCluster();
   onTestFinished(() => cluster.close());
-  cluster.logConfig = { cleanupPolicy: ['compact'], minCompactionLagMs: 3_600_000 };
+  cluster.logConfig = NOT_YET_COMPACTED;
   await cluster.withTopic([ids]);
   for (const value of ['a', 'b']) {
     for (const id of ids) cluster.get(id).partition().log.roll();
@@ -725,4 +735,85 @@ test('a replica keeps the only good copy of a record above the high watermark of
   cluster.start(2);
   await cluster.run(5000);
   expect(cluster.recordsOn(2)).toContain('deleted');
+});
+
+test('a replica with a gap still starts over when compaction is turned off before its cleaner has run', async () => {
+  const cluster = new CompactedCluster();
+  onTestFinished(() => cluster.close());
+  cluster.logConfig = NOT_YET_COMPACTED;
+  await cluster.withTopic([[1, 2]]);
+  for (let round = 0; round < 2; round++) await cluster.compactOn(2);
+  killAndLoseSegment(cluster, 2, 0);
+  await cluster.untilInSync(1);
+  cluster.start(2);
+  await cluster.until('it is loaded', () => cluster.get(2).replicaManager.get('t', 0) !== undefined);
+  const replica = cluster.get(2).partition();
+  replica.log.updateConfig({ ...replica.log.config, cleanupPolicy: ['delete'] });
+  expect(replica.prepareFetch()).toBe(false);
+});
+
+test('a damaged replica waits while the health of its source is unknown', async () => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.deleteAndCompactOn(1);
+  vi.spyOn(cluster.get(1).partition(), 'offsetForTimestamp').mockImplementation(() => {
+    throw new Error('no offset');
+  });
+  damage(cluster, 2, 3);
+  await cluster.run(CLEANING_MS);
+  expect(cluster.get(2).partition().log.corruptions).toHaveLength(1);
+});
+
+/** A cluster whose broker 2 has just started without its newest segment. */
+async function withLostEnd(): Promise<CompactedCluster> {
+  const cluster = await CompactedCluster.of([1, 2]);
+  await cluster.compactOn(1, 2);
+  await cluster.write('tail', 'v');
+  await cluster.run(CLEANING_MS);
+  killAndLoseSegment(cluster, 2, Infinity);
+  await cluster.untilInSync(1);
+  cluster.start(2);
+  return cluster;
+}
+
+test('an incomplete replica does not take a rejected read for damage of its leader', async () => {
+  const cluster = await withLostEnd();
+  const operations = operationBit('CLUSTER_ACTION') | operationBit('DESCRIBE');
+  cluster.get(1).permissions = { authorizedOperations: () => operations, allowsAny: () => false };
+  await cluster.run(3 * CLEANING_MS);
+  expect(cluster.get(2).partition().prepareFetch()).toBe(false);
+});
+
+test('an incomplete replica keeps its records when the leader that it has checked is gone', async () => {
+  const cluster = await withLostEnd();
+  const answers: ((health: ReplicaHealth) => void)[] = [];
+  const { repair } = cluster.get(2).replicaManager.replication;
+  vi.spyOn(repair, 'checkLeader').mockImplementation((_, done) => void answers.push(done));
+  await cluster.until('it checks its leader', () => answers.length > 0);
+  cluster.kill(1);
+  await cluster.until('it has no leader', () => cluster.get(2).partition().registration.leader < 0);
+  answers[0]?.('whole');
+  expect(cluster.recordsOn(2)).toContain('deleted');
+});
+
+test.each([
+  ['CLUSTER_ACTION', -2, true],
+  ['CLUSTER_ACTION', -1, false],
+  ['DESCRIBE', -2, false],
+] as const)('a repair with %s and replica id %i reads uncommitted records: %s', async (operation, replicaId, reads) => {
+  const cluster = await CompactedCluster.of([1, 2]);
+  cluster.kill(2);
+  await cluster.write('uncommitted', 'v');
+  const leader = cluster.get(1);
+  const operations = operationBit(operation) | operationBit('READ');
+  leader.permissions = { authorizedOperations: () => operations, allowsAny: () => false };
+  const partitions = [{ partition: 0, fetchOffset: 3, partitionMaxBytes: 1000 }];
+  const request = { replicaState: { replicaId }, topics: [{ topicId: leader.partition().topicId, partitions }] };
+  const results: boolean[] = [];
+  leader.fetch(
+    roundTrip(fetchRequest, 18, request),
+    ({ responses }) => results.push((responses?.[0]?.partitions?.[0]?.records?.length ?? 0) > 0),
+    'broker-2-repair',
+  );
+  await cluster.until('it responds', () => results.length > 0);
+  expect(results).toEqual([reads]);
 });

@@ -279,15 +279,24 @@ describe('requests to the controller', () => {
     expect(Object.keys(outcomes)).toEqual(['0']);
   });
 
-  test('a rejection that repeats is logged once', () => {
+  test('a rejection that repeats is logged once, and again after a success', () => {
     const warnings: string[] = [];
-    const { clock, rejections, submit } = alterPartitions({ ...silentLogger, warn: (line) => warnings.push(line) });
+    const { clock, answers, rejections, submit } = alterPartitions({
+      ...silentLogger,
+      warn: (line) => warnings.push(line),
+    });
     submit(0);
     for (let i = 0; i < 3; i++) {
       clock.runFor(50);
       rejections[i]?.(new KafkaError('STALE_BROKER_EPOCH'));
     }
     expect([rejections.length, warnings.length]).toEqual([3, 1]);
+    clock.runFor(50);
+    answers[3]?.({ 0: 0 });
+    submit(0);
+    clock.runFor(0);
+    rejections[4]?.(new KafkaError('STALE_BROKER_EPOCH'));
+    expect(warnings).toHaveLength(2);
   });
 
   test('the newest log directory of each replica is sent in one request, again until the controller accepts it', () => {
