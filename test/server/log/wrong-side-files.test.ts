@@ -4,7 +4,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/topic-configs.ts';
 import { BatchBuilder, type BatchOptions } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
-import { BATCH_HEADER_SIZE } from '../../../src/common/records/record-batch.ts';
+import { BATCH_HEADER_SIZE, batchesIn } from '../../../src/common/records/record-batch.ts';
 import { dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
@@ -445,6 +445,26 @@ test('a segment whose truncation was undone does not replace the newer segment t
   broker.log.roll();
   broker.kill();
   broker.disk.writeFileAtomically(pathOf(0), untruncated);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+});
+
+test('a gap in a segment whose truncation was undone does not make it the result of a merge', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1 b=old c=old');
+  const bytes = broker.disk.readFile(pathOf(0));
+  const [, second, third] = batchesIn(bytes);
+  broker.log.truncateTo(1);
+  broker.log.roll();
+  broker.add('b=2 c=3', 1);
+  broker.log.roll();
+  broker.kill();
+  broker.disk.writeFileAtomically(pathOf(0), Buffer.concat([bytes.subarray(0, second), bytes.subarray(third)]));
+  // Its time index names the last batch.
+  const entry = Buffer.alloc(12);
+  entry.writeBigInt64BE(BigInt(broker.clock.nowMs()));
+  entry.writeInt32BE(2, 8);
+  broker.disk.writeFileAtomically(pathOf(0, '.timeindex'), entry);
   broker.start();
   expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
 });

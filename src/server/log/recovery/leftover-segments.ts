@@ -33,9 +33,11 @@ export function findMergedSegments(
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));
     const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
     if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
-    // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work.
+    // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work, unless another leader
+    // has written that offset: a follower copies gaps, and its truncation may have been undone.
+    const isSameWrite = copy !== undefined && batch.partitionLeaderEpoch(copy.buffer, copy.at) === last.leaderEpoch;
     const whole = readLastHeader(segment, segment.sizeBytes, 0);
-    const followsGap = typeof whole !== 'string' && whole.expectedOffset !== whole.firstOffset;
+    const followsGap = isSameWrite && typeof whole !== 'string' && whole.expectedOffset !== whole.firstOffset;
     const isCleaned = last.lastOffset < cleanedOffset || followsGap;
     for (const other of covered) {
       const own = readLastHeader(other, other.sizeBytes);
