@@ -377,7 +377,8 @@ export class Administrator {
   #changePolicy(): boolean {
     const { policies, topic, oracle } = this.#options;
     const value = this.#pick(policies) ?? 'delete';
-    if (policies.length === 1) return false;
+    // A lost segment that its broker has not found yet would look like compaction.
+    if (policies.length === 1 || oracle.hasDamage) return false;
     this.#cluster.trace(`${topic} is to have cleanup.policy=${value}`);
     if (value.includes('compact')) oracle.compact(topic);
     this.#alterConfig({ name: 'cleanup.policy', configOperation: 0, value }, () => this.changedPolicyCount++);
