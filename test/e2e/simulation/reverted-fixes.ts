@@ -77,7 +77,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: "a transaction whose marker is lost is taken for its producer's unfinished one",
     file: LOST_MARKERS,
-    from: 'const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, past));',
+    from: 'const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, open, past));',
     to: 'const mayBeEarlier = false;',
   },
   // 25c5821bd

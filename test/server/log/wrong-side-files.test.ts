@@ -469,6 +469,33 @@ test('a gap in a segment whose truncation was undone does not make it the result
   expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
 });
 
+test('uncommitted records of a deposed leader do not make a marker look lost', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  // The next leader has got the marker between these epochs.
+  for (const producerEpoch of [0, 2])
+    broker.add('b=2', 0, { producerId: 1, producerEpoch, baseSequence: 0, isTransactional: true });
+  broker.kill();
+  broker.start();
+  broker.log.updateHighWatermark(2);
+  expect(broker.log.readCommittedEndOffset(0)).toBe(1);
+  broker.log.truncateTo(2);
+  const marker = { producerId: 1, producerEpoch: 1, coordinatorEpoch: 0, isCommit: false };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 1, { origin: 'coordinator' });
+  broker.log.updateHighWatermark(3);
+  expect(broker.log.readCommittedEndOffset(1)).toBe(3);
+});
+
+test('a known loss stays as large as it was, also when a full disk rejects its file', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=2');
+  expect(broker.manager.lostLogs.add(broker.log)).toBe(true);
+  broker.log.truncateTo(1);
+  broker.disk.failure = 'ENOSPC';
+  expect(broker.manager.lostLogs.add(broker.log)).toBe(false);
+  expect(broker.manager.lostLogs.endOffsetOf('t-0')).toBe(2);
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

@@ -81,13 +81,16 @@ export class LostMarkers {
     }
     // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
     // another.
-    const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, past));
+    const mayBeEarlier = candidates.some((past) => this.#mayHaveLostMarker(log, open, past));
     if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
     return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
   }
 
-  #mayHaveLostMarker(log: PartitionLog, { completedAt }: PastTransaction): boolean {
+  #mayHaveLostMarker(log: PartitionLog, open: OngoingTransaction, { completedAt }: PastTransaction): boolean {
     if (completedAt === undefined) return false;
+    // The cleaner stops at an open transaction, so a later gap is a loss. No in-doubt range covers it.
+    if (log.corruptions.some(({ firstOffset, mayBeCompacted }) => mayBeCompacted && firstOffset > open.firstOffset))
+      return true;
     const { lostLogs, corruptionRegistry } = this.#logManager;
     if (lostLogs.endOffsetOf(log.topicPartition) !== undefined) return true;
     if (this.#isMarkerCheckpointed(log, completedAt)) return false;

@@ -46,12 +46,11 @@ export class LostLogs {
     }
   }
 
-  /** Records a loss that a running broker has found. Returns false when the file cannot be written. */
+  /** Records a loss that a running broker has found. Returns false when the file cannot be written yet. */
   add({ topicPartition, highWatermark }: PartitionLog): boolean {
-    this.#endOffsets.set(topicPartition, highWatermark);
+    this.#endOffsets.set(topicPartition, Math.max(highWatermark, this.#endOffsets.get(topicPartition) ?? 0));
     this.#isDirty = true;
     attempt(() => this.write());
-    if (this.#isDirty) this.#endOffsets.delete(topicPartition);
     return !this.#isDirty;
   }
 

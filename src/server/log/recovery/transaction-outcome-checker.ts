@@ -75,7 +75,7 @@ export class TransactionOutcomeChecker {
   }
 
   #advance(scan: Scan, minBytes: number): void {
-    const { segments, producers, logEndOffset } = this.#core;
+    const { segments, producers, logEndOffset, highWatermark, lastStableOffset } = this.#core;
     sharedChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
     const chunk = sharedChunk.subarray(0, Math.max(0, minBytes));
     let neededOffset = this.#initialEndOffset;
@@ -85,6 +85,8 @@ export class TransactionOutcomeChecker {
       while (scanner.next()) {
         const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
         if (lastOffset < scan.nextOffset) continue;
+        // Uncommitted batches prove nothing: a deposed leader lacks the markers that went to the next one.
+        if (lastOffset >= highWatermark && checkedEndOf(scan) >= lastStableOffset) return;
         // Transactions that are open before corruption are already blocked for read_committed, see `inDoubtRanges`.
         if (scanner.skipped.length > 0) scan.open.clear();
         if (batch.isTransactional(scanner.buffer, scanner.at)) this.#visit(scan, scanner);

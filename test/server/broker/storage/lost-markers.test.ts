@@ -72,18 +72,22 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.read('t')).toEqual({ values: ['a', 'b', 'c', 'commit3'], errors: new Map() });
   });
 
-  test('a marker that is lost in a gap of a compacted topic does not turn a commit into an abort', async () => {
-    const it = await CorruptibleBroker.start(['t']);
-    const producer = await transact(it, 'commit1');
-    await producer.raw.untilMarkersWritten();
-    await it.stop('kill');
-    it.corrupt('cut', 't-0', 1);
-    for (const offset of [1, 2]) writeFileSync(it.path('t-0', offsetFileName(offset, '.log')), '');
-    for (const path of it.files('t-0', /index$/)) rmSync(path);
-    await it.start({ config: { 'log.cleanup.policy': 'compact' } });
-    const { values, errors } = await it.read('t');
-    expect([values, errors.get(0)]).toEqual([[], 'CORRUPT_MESSAGE']);
-  });
+  test.each([[['commit1']], [['commit1', 'open']]])(
+    '%j: a marker that is lost in a gap of a compacted topic does not turn a commit into an abort',
+    async (written) => {
+      const it = await CorruptibleBroker.start(['t']);
+      const producer = await transact(it, ...written);
+      if (written.length === 1) await producer.raw.untilMarkersWritten();
+      await it.stop('kill');
+      it.corrupt('cut', 't-0', 1);
+      for (const offset of [1, 2]) writeFileSync(it.path('t-0', offsetFileName(offset, '.log')), '');
+      for (const path of it.files('t-0', /index$/)) rmSync(path);
+      await it.start({ config: { 'log.cleanup.policy': 'compact' } });
+      if (written.length > 1) await producer.end(false);
+      const { values, errors } = await it.read('t');
+      expect([values, errors.get(0)]).toEqual([[], 'CORRUPT_MESSAGE']);
+    },
+  );
 
   test('a transaction that is open at a kill can still commit', async () => {
     const it = await CorruptibleBroker.start(['t']);

@@ -117,7 +117,11 @@ export class LostReplicas {
     if (this.blocksLeadership(partition)) return true;
     // The leader may be adding it to the ISR already, and it would get there with an empty log. So it waits until it is there.
     if (!partition.isr.includes(this.#options.nodeId)) return true;
-    if (!this.#options.logManager.lostLogs.add(partition.log)) return false;
+    const { lostLogs } = this.#options.logManager;
+    if (!lostLogs.add(partition.log)) {
+      lostLogs.remove(partition.log.topicPartition);
+      return false;
+    }
     rareBranch('a compacted replica is rebuilt instead of repaired');
     this.#startRecovery(partition, 'lost', true);
     this.onMayLeadChanged(partition);
