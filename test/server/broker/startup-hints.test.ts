@@ -1,6 +1,6 @@
 /** Goal: with any damage to its metadata files, a node accepts records, or its start fails with advice that works when followed. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { messageOf } from '../../../src/common/base/errors.ts';
 import { type Connector, tcpConnector } from '../../../src/common/network/connector.ts';
@@ -115,6 +115,38 @@ test('the directory of a static quorum is rejected without its voters', async ()
   await (await start(1)).close();
   await expect(startBroker({ dataDir: join(directory, '1') })).rejects.toThrow('its former controller.quorum.voters');
   await expectRecordsAccepted(await start(1), 'new');
+});
+
+test('a voter keeps committed metadata that the others have lost with a backup, and joins without its log', async () => {
+  const { start, directory: rootDir } = await plan(THREE_COMBINED, true);
+  const directory = join(rootDir, '3');
+  const run = async (topic: string, ...ids: number[]) => {
+    const nodes = await Promise.all(ids.map((id) => start(id)));
+    await ottla(`topics create ${topic}`, { address: nodes[0]?.bootstrapServers ?? '' });
+    await settle(nodes);
+    return nodes;
+  };
+  const stop = (nodes: readonly BrokerServer[]) => Promise.all(nodes.map((node) => node.close()));
+  await stop(await run('old', 1, 2, 3));
+  for (const id of ['1', '2']) cpSync(join(rootDir, id), join(rootDir, `backup-${id}`), { recursive: true });
+  await stop(await run('lost', 1, 2, 3));
+  for (const id of ['1', '2']) {
+    // With these files they use no epoch twice, which Raft could not notice.
+    for (const path of filesOf(join(rootDir, id), /^quorum-state/))
+      cpSync(path, join(rootDir, `backup-${id}`, LOG, basename(path)));
+    remove(join(rootDir, id));
+    renameSync(join(rootDir, `backup-${id}`), join(rootDir, id));
+  }
+  const others = await run('c', 1, 2);
+  const segments = () => filesOf(directory, /\.log$/).map((path) => readFileSync(path));
+  const before = segments();
+  const message = await start(3).then(() => 'it has started', messageOf);
+  expect(message).toContain("does not match the controllers' metadata log");
+  expect(segments()).toEqual(before);
+  follow(message, directory);
+  const joined = await start(3);
+  await settle([joined, ...others]);
+  await expectRecordsAccepted(joined, 'new');
 });
 
 describe.each([

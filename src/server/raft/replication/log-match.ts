@@ -54,9 +54,13 @@ export class LogMatchCheck {
     if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
   }
 
-  /** Called before the leader truncates the log. The records of a snapshot were committed. */
-  checkTruncation(offset: number): void {
-    if (this.#isPending && offset < (this.#core.log.snapshots.latest?.offset ?? 0)) this.#fail();
+  /**
+   * Called before the leader truncates the log. The records of a snapshot were committed, also on a voter. Below `highWatermark`, a
+   * node that has been running ignores the request instead.
+   */
+  checkTruncation(offset: number, highWatermark: number): void {
+    if ((this.#isPending || offset >= highWatermark) && offset < (this.#core.log.snapshots.latest?.offset ?? 0))
+      this.#fail();
   }
 
   /**

@@ -306,7 +306,7 @@ function truncate(core: RaftCore, state: FollowerState, leaderEnd: OffsetAndEpoc
   const { logger } = core.options;
   const committed = Math.max(state.highWatermark ?? 0, core.log.highWatermark);
   const offset = core.log.truncationOffset(leaderEnd);
-  core.logMatch.checkTruncation(offset);
+  core.logMatch.checkTruncation(offset, committed);
   if (offset < committed) {
     logger.error(
       `leader ${state.leaderId} requests to remove records from offset ${offset} on, but they are committed up to ${committed}`,
