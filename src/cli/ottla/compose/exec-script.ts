@@ -137,12 +137,12 @@ class ExecHost {
       ? `the value of ${names.join(', ')} is unknown`
       : `it may depend on ${names.join(', ')}`;
     const generalHint = names.every((name) => name.startsWith('/'))
-      ? 'Mount the file, or pipe it into ottla compose exec -T.'
+      ? 'Create the file first, bind-mount its directory, or pipe it into ottla compose exec -T.'
       : 'Take that out of the script, or write its value into the command.';
     const hint =
       variable === undefined
         ? generalHint
-        : hintText`Pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service.name)} ...]]`;
+        : hintText`Set it in the script, or pass it with: [[ottla compose exec -e ${variable}=VALUE ${shellWord(service.name)} ...]]`;
     this.#stop ??= usageError(`${consequence}, because ${subject}${cause}`, hint);
     throw this.#stop;
   }
