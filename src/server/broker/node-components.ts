@@ -11,7 +11,7 @@ import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts'
 import type { NodeContext } from './config/node-context.ts';
 import { Groups } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
-import { findCompactedTopics } from './kraft/config-history.ts';
+import { compactionHistory } from './kraft/config-history.ts';
 import { addressesOf } from './kraft/open-metadata-log.ts';
 import type { Listeners } from './listeners/listeners.ts';
 import { BrokerMetadataPublisher } from './metadata-publisher.ts';
@@ -142,14 +142,13 @@ function buildReplicaManager(
   });
   const replication = new Replication({ ...common, fileSystem, config, channel, network, interBrokerListenerName });
   loader.addPublisher((_, changes) => replication.dataLoss.metadataChanged(changes));
-  const compactedTopics = new Lazy(() => findCompactedTopics(raft));
   return new ReplicaManager({
     ...common,
     fileSystem,
     replication,
     replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
     minInsyncReplicas: (topic) => minInsyncReplicas.of(topic),
-    wasCompacted: (topic) => compactedTopics.get().has(topic),
+    wasCompacted: compactionHistory(raft),
     fence: (isFenced) => lifecycle.fence(isFenced),
   });
 }

@@ -286,15 +286,17 @@ export class RaftNode {
     return isChange;
   }
 
-  /** Reads the values of all committed records that the log still has, also those that a snapshot covers. */
-  *committedValues(): Generator<Buffer> {
+  /** Reads the values of the committed records that the log still has, also those that a snapshot covers. Returns their end offset. */
+  readCommittedValues(fromOffset: number, visit: (value: Buffer) => void): number {
     const { log } = this.#core;
-    for (let offset = log.startOffset; offset < log.highWatermark; ) {
+    let offset = Math.max(fromOffset, log.startOffset);
+    while (offset < log.highWatermark) {
       const { chunks, nextOffset } = log.read(offset, MAX_BATCH_SIZE_BYTES, log.highWatermark);
-      if (nextOffset <= offset) return;
-      for (const { values } of chunks.flatMap(decodeCommittedBatches)) yield* values;
+      if (nextOffset <= offset) break;
+      for (const { values } of chunks.flatMap(decodeCommittedBatches)) values.forEach(visit);
       offset = nextOffset;
     }
+    return offset;
   }
 
   /** Checks whether another process has written to the log. Each append does that, too. */

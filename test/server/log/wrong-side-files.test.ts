@@ -8,6 +8,7 @@ import { BATCH_HEADER_SIZE, batchesIn } from '../../../src/common/records/record
 import { dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
+import { MAX_TIMESTAMP } from '../../../src/server/log/partition-log-types.ts';
 import { offsetFileName } from '../../../src/server/log/segments/log-files.ts';
 import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
@@ -494,6 +495,19 @@ test('a known loss stays as large as it was, also when a full disk rejects its f
   broker.disk.failure = 'ENOSPC';
   expect(broker.manager.lostLogs.add(broker.log)).toBe(false);
   expect(broker.manager.lostLogs.endOffsetOf('t-0')).toBe(2);
+});
+
+test('an empty time index is rebuilt although the last records have no timestamps', () => {
+  const broker = new Broker({ indexIntervalBytes: 1 });
+  broker.add('a=1');
+  const builder = new BatchBuilder();
+  builder.append(-1, null, null);
+  broker.log.appendAsLeader(builder.finish(), 0);
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically(pathOf(0, '.timeindex'), '');
+  broker.start();
+  expect(broker.log.offsetForTimestamp(MAX_TIMESTAMP)?.offset).toBe(0);
 });
 
 test('a search by time goes on after a segment whose late records were deleted', () => {

@@ -2,15 +2,22 @@ import { RESOURCE_TOPIC } from '../../metadata/metadata-image.ts';
 import { decodeMetadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftNode } from '../../raft/raft-node.ts';
 
-/** The topics whose own `cleanup.policy` has included `compact`, as far back as the metadata log reaches. Reads that log. */
-export function findCompactedTopics(raft: RaftNode): Set<string> {
+/**
+ * Returns a function that tells whether a topic's own `cleanup.policy` has included `compact`, as far back as the metadata log reaches.
+ * Each call reads the records that are new.
+ */
+export function compactionHistory(raft: RaftNode): (topic: string) => boolean {
   const topics = new Set<string>();
-  for (const value of raft.committedValues()) {
+  let nextOffset = 0;
+  const visit = (value: Buffer): void => {
     const { type, body } = decodeMetadataRecord(value);
     // An earlier topic with this name was deleted.
     if (type === 'TopicRecord') topics.delete(body.name);
-    if (type !== 'ConfigRecord' || body.resourceType !== RESOURCE_TOPIC || body.name !== 'cleanup.policy') continue;
+    if (type !== 'ConfigRecord' || body.resourceType !== RESOURCE_TOPIC || body.name !== 'cleanup.policy') return;
     if (body.value?.includes('compact')) topics.add(body.resourceName);
-  }
-  return topics;
+  };
+  return (topic) => {
+    nextOffset = raft.readCommittedValues(nextOffset, visit);
+    return topics.has(topic);
+  };
 }

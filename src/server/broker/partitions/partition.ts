@@ -40,6 +40,8 @@ export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnv
   onPartitionChanged(partition: Partition): void;
   /** True from when a loss of committed records is found, until the replica is in sync again. */
   hasLostRecords(partition: Partition): boolean;
+  /** True when the metadata log shows an earlier `cleanup.policy=compact`. Other replicas may be compacted then, even if this one is not. */
+  wasCompacted(topic: string): boolean;
   /** Called when a leader with followers has appended records with acks=0 or acks=1. */
   onEarlyAck(partition: Partition): void;
 }
@@ -176,7 +178,12 @@ export class Partition {
 
   get isOrWasCompacted(): boolean {
     const { config, cleanerCheckpoint, isIncomplete } = this.log;
-    return config.cleanupPolicy.includes('compact') || cleanerCheckpoint !== undefined || isIncomplete;
+    return (
+      config.cleanupPolicy.includes('compact') ||
+      cleanerCheckpoint !== undefined ||
+      isIncomplete ||
+      this.#environment.wasCompacted(this.topic)
+    );
   }
 
   /**

@@ -114,6 +114,7 @@ export class ReplicaManager {
         options.replication.alterPartitions.submit(topicId, partition, update, done),
       onPartitionChanged: (partition) => this.#onPartitionChanged(partition),
       hasLostRecords: ({ log }) => options.logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined,
+      wasCompacted: options.wasCompacted,
       onEarlyAck: (partition) => options.replication.dataLoss.recordEarlyAck(partition),
     };
   }

@@ -42,7 +42,7 @@ export function hasTimestampAt(segment: LogSegment, offset: number, timestamp: n
 
 /**
  * True when the last entry of the time index matches its batch, and no later batch near the end of the segment has a
- * larger timestamp. Retention depends on this entry.
+ * larger timestamp. An empty index is right only if no batch has one. Retention depends on this entry.
  */
 export function isTimeIndexValid(segment: LogSegment): boolean {
   const { timeIndex, offsetIndex } = segment;
@@ -50,7 +50,7 @@ export function isTimeIndexValid(segment: LogSegment): boolean {
   if (segment.sizeBytes === 0 || (count > 0 && !timeIndex.entries.isPreexisting(count - 1))) return true;
   const { lastTimestamp, lastOffset } = timeIndex;
   if (count > 0 && !hasTimestampAt(segment, lastOffset, lastTimestamp)) return false;
-  const scanner = segment.seek(offsetIndex.lastOffset, 'headers');
+  const scanner = segment.seek(count === 0 ? segment.baseOffset : offsetIndex.lastOffset, 'headers');
   while (scanner.next()) if (batch.maxTimestamp(scanner.buffer, scanner.at) > lastTimestamp) return false;
   return true;
 }

@@ -528,9 +528,12 @@ test('a leader that has lost its last segment after a clean stop leaves the part
   expect((await cluster.untilLed()).id).toBe(2);
 });
 
-test('a repair brings no deleted key back after compaction was turned off', async () => {
+test.each([2, 1])('a repair brings no deleted key back after compaction on broker %i was turned off', async (id) => {
   const cluster = await CompactedCluster.of([1, 2]);
-  await cluster.deleteAndCompactOn(2);
+  await cluster.deleteAndCompactOn(id);
+  // Only the metadata tell a replica that was never compacted itself.
+  cluster.wasCompacted = id === 1;
+  cluster.get(2).partition().log.roll();
   const { log } = cluster.get(2).partition();
   for (const { logManager } of cluster.alive)
     for (const each of logManager.logs()) each.updateConfig({ ...each.config, cleanupPolicy: ['delete'] });

@@ -125,7 +125,7 @@ export class SimulatedBroker {
         },
       }),
       replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
-      wasCompacted: () => false,
+      wasCompacted: () => cluster.wasCompacted,
       minInsyncReplicas: () => cluster.minInsyncReplicas,
     });
     this.services = {
@@ -335,6 +335,8 @@ export class ReplicaCluster {
   readonly properties: Record<string, string>;
   minInsyncReplicas: number;
   logConfig: Partial<typeof DEFAULT_LOG_CONFIG> = {};
+  /** What the metadata log says about the past of every topic. */
+  wasCompacted = false;
   readonly #disks = new Map<number, SimulatedFileSystem>();
   readonly #brokers = new Map<number, SimulatedBroker>();
   #incarnations = 0;
