@@ -449,8 +449,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a deleted key comes back after compaction was turned off',
     file: `${BROKER}/partitions/partition.ts`,
-    from: ' || cleanerCheckpoint !== undefined',
-    to: '',
+    from: 'get isOrWasCompacted(): boolean {',
+    to: "get isOrWasCompacted(): boolean { return this.log.config.cleanupPolicy.includes('compact') || this.log.isIncomplete;",
   },
   {
     name: 'stray bytes at the end of an idle log are never repaired',

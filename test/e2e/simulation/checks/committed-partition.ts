@@ -61,6 +61,8 @@ export class CommittedPartition {
   maxLeaderEpoch = -1;
   /** Records before this offset may be gone, because a deletion was requested. */
   deletableTo = 0;
+  /** The highest log start of a replica. A power failure may bring back only some of the segments before it. */
+  deletedTo = 0;
   /** True when the deletion of the topic was requested. */
   isDoomed = false;
   /** True when a short retention may delete committed records, and the state of their producers, at any time. */
@@ -305,7 +307,7 @@ export class CommittedPartition {
 
   /** Describes the first record between `from` and `to` that must not be missing; undefined when all of them may be missing. */
   missing(from: number, to: number, damage?: DamagedRecords): string | undefined {
-    for (let offset = from; offset < to; offset++) {
+    for (let offset = Math.max(from, this.deletedTo); offset < to; offset++) {
       const record = this.#records.get(offset);
       if (record === undefined) continue;
       if (damage !== undefined && offset >= damage.firstOffset && offset < damage.nextOffset) continue;

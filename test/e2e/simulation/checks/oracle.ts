@@ -282,6 +282,7 @@ export class PartitionOracle implements ClusterObserver {
         `${partition} on ${node.host} starts at ${logStartOffset}, but ${committed.endOffset} records are committed and only those before ${deletableTo} may be deleted`,
       );
     }
+    committed.deletedTo = Math.max(committed.deletedTo, logStartOffset);
     const limit = isNewest ? committed.endOffset : Math.min(highWatermark, committed.endOffset);
     if (logEndOffset < Math.min(verified, limit) || (isNewest && logEndOffset < committed.endOffset)) {
       const role = isNewest ? `leader of epoch ${partition.leaderEpoch}` : 'follower';

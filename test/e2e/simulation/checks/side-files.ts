@@ -100,7 +100,7 @@ export function cleanerCheckpointProblem(log: PartitionLog, committed: Committed
 export function sideFileProblem(log: PartitionLog, committed: CommittedPartition, random: Random): string | undefined {
   const batches = [...batchesOf(log, log.logStartOffset, log.logEndOffset)].map(([, bytes]) => bytes);
   // Deleted records come back without their epochs and producers when a start does not find the last log start offset.
-  const deletedEnd = committed.isShortLived ? log.highWatermark : committed.deletableTo;
+  const deletedEnd = committed.isShortLived ? committed.endOffset : committed.deletableTo;
   const kept = batches.filter((bytes) => batch.lastOffset(bytes, 0) >= deletedEnd);
   let problem =
     epochProblem(log, kept, deletedEnd) ?? producerProblem(log, committed, kept) ?? committed.wrongOutcome(log);
