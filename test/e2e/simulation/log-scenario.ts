@@ -8,6 +8,7 @@ import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/topic-configs.ts';
 import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
+import * as batch from '../../../src/common/records/record-batch.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { FilePool } from '../../../src/server/log/segments/file-pool.ts';
@@ -52,6 +53,8 @@ class LogScenario {
   readonly #disk: SimulatedFileSystem;
   readonly #topicId: string;
   readonly #committed = new CommittedPartition(new TransactionLedger());
+  /** The committed epochs. A producer keeps its epoch when the log forgets it with its deleted records. */
+  readonly #producerEpochs = new Map<number, number>();
   #config: LogConfig;
   #manager: LogManager;
   #isRunning = true;
@@ -183,7 +186,11 @@ class LogScenario {
     for (let left = 1 + random.int(2); left > 0; left--) {
       const producerId = pick(random, producerIds) ?? -1;
       const state = log.activeProducers().find((each) => each.producerId === producerId);
-      const { producerEpoch = 0, lastSequence = -1, currentTransactionStartOffset = -1 } = state ?? {};
+      const {
+        producerEpoch = this.#producerEpochs.get(producerId) ?? 0,
+        lastSequence = -1,
+        currentTransactionStartOffset = -1,
+      } = state ?? {};
       if (currentTransactionStartOffset >= 0 && random.int(2) === 0) {
         const marker = { producerId, producerEpoch: producerEpoch + random.int(2), coordinatorEpoch: 0 };
         const bytes = buildEndTransactionMarker(this.#clock.nowMs(), { ...marker, isCommit: random.int(2) === 0 });
@@ -207,6 +214,7 @@ class LogScenario {
     for (const [offset, bytes] of batches.slice(0, batches.length - this.#random.int(2) * this.#random.int(3))) {
       const problem = this.#committed.learn(offset, bytes, () => {});
       if (problem !== undefined) throw new Error(`a single log ${problem}`);
+      this.#producerEpochs.set(batch.producerId(bytes, 0), batch.producerEpoch(bytes, 0));
     }
     this.#log.updateHighWatermark(this.#committed.endOffset);
   }
