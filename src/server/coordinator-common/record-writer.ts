@@ -86,6 +86,14 @@ export class RecordWriter {
     }
   }
 
+  /** Treats the loaded records as a pending write. Returns the function that reports their commit. */
+  awaitLoaded(): CommitCallback {
+    const write: PendingWrite = { waiters: undefined, onCommitted: [], earlyOutcome: null, isApplied: true };
+    this.#pending.add(write);
+    this.#last = write;
+    return (error) => this.#onOutcome(write, error);
+  }
+
   /** Calls `done` when all writes up to now are committed (immediately when none is pending), or with REQUEST_TIMED_OUT. */
   afterPending(done: CommitCallback): void {
     const last = this.#last;

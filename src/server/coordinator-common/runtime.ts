@@ -3,7 +3,7 @@ import { KafkaError } from '../../common/base/kafka-error.ts';
 import { errorCodeOf } from '../../common/protocol/error-codes.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { CoordinatorShard, type ShardOptions, type SkipListener } from './shard.ts';
-import type { CoordinatorReply, CoordinatorState } from './types.ts';
+import type { CommitCallback, CoordinatorReply, CoordinatorState } from './types.ts';
 
 /** Loads the state of one partition from its log, before the partition serves requests. */
 export interface PartitionLoader {
@@ -13,8 +13,11 @@ export interface PartitionLoader {
   replayBatches(batches: Buffer, onSkipped?: SkipListener): void;
   /** Must be called where batches of the log cannot be read. */
   skipCorruptRange(): void;
-  /** Completes the loading after everything below the log end offset was replayed. The partition now serves requests. */
-  finish(): void;
+  /**
+   * Completes the loading after everything below the log end offset was replayed. The partition now serves requests.
+   * @param awaitCommit reports when those records are committed, if they may not be. Responses wait for them as for a write.
+   */
+  finish(awaitCommit?: (done: CommitCallback) => void): void;
   /** Reports that the log cannot be read. Requests get NOT_COORDINATOR until the next election. */
   fail(error: unknown): void;
 }
@@ -74,8 +77,8 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
         if (isActive()) shard.replayBatches(batches, onSkipped);
       },
       skipCorruptRange: () => shard.skipCorruptRange(),
-      finish: () => {
-        if (isActive()) shard.activate();
+      finish: (awaitCommit) => {
+        if (isActive()) shard.activate(awaitCommit);
       },
       fail: (error) => {
         if (!isActive()) return;

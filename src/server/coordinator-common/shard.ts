@@ -198,7 +198,8 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
   }
 
   /** Starts to serve requests, after the whole log was applied. */
-  activate(): void {
+  activate(awaitCommit?: (done: CommitCallback) => void): void {
+    awaitCommit?.(this.#writer.awaitLoaded());
     this.#status = 'active';
     this.#replies.run(() => this.state.onLoaded());
   }

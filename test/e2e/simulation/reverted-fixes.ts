@@ -495,6 +495,36 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     to: '',
   },
   {
+    name: 'a group coordinator answers from loaded records that are not committed',
+    file: `${BROKER}/partitions/coordinator-host.ts`,
+    from: 'loader.finish((done) => this.#awaitReplicas(partition, log.logEndOffset, done));',
+    to: 'loader.finish();',
+  },
+  {
+    name: 'the uncommitted records of a deposed leader make a marker look lost',
+    file: `${LOG}/recovery/transaction-outcome-checker.ts`,
+    from: 'lastOffset >= highWatermark &&',
+    to: 'false &&',
+  },
+  {
+    name: "a marker in a gap of a compacted topic is left to its producer's next transaction",
+    file: LOST_MARKERS,
+    from: 'mayBeCompacted && firstOffset > open.firstOffset',
+    to: 'false',
+  },
+  {
+    name: 'an empty time index is valid before records without timestamps',
+    file: `${LOG}/recovery/index-check.ts`,
+    from: 'count === 0 ? segment.baseOffset : ',
+    to: '',
+  },
+  {
+    name: 'a replica that was never compacted itself takes a compacted range',
+    file: `${BROKER}/partitions/partition.ts`,
+    from: 'this.#environment.wasCompacted(this.topic)',
+    to: 'false',
+  },
+  {
     name: 'a damaged last batch makes the leader epochs look wrong',
     file: LOG_LOADER,
     from: '=== latestEpoch || last.health.corruptRanges.length > 0)',

@@ -102,6 +102,15 @@ test('the log is applied before requests are served, and a record that cannot be
   ]);
 });
 
+test('an answer from loaded records waits until they are committed', () => {
+  runtime.onElection(0).finish((done) => confirm.push(done));
+  const answers: unknown[] = [];
+  runtime.stateFor('a').shard.write(null, (error) => answers.push(error));
+  expect(answers).toEqual([]);
+  confirm[0]?.();
+  expect(answers).toEqual([undefined]);
+});
+
 test('a write is applied at once and answered when it is committed', () => {
   runtime.onElection(0).finish();
   const [first, second] = [increment('a'), increment('a')];

@@ -214,7 +214,7 @@ export class CoordinatorHost {
           }
           if (read.sizeBytes === 0) {
             if (waitsForReplicas) this.#awaitReplicas(partition, log.logEndOffset, finish);
-            else finish();
+            else loader.finish((done) => this.#awaitReplicas(partition, log.logEndOffset, done));
             return;
           }
           if (
