@@ -510,6 +510,27 @@ test('an empty time index is rebuilt although the last records have no timestamp
   expect(broker.log.offsetForTimestamp(MAX_TIMESTAMP)?.offset).toBe(0);
 });
 
+test('a kill at any step of a start does not turn an interrupted deletion into a loss', () => {
+  const broker = new Broker();
+  const { disk, clock } = broker;
+  broker.add('a=1');
+  broker.log.roll();
+  broker.add('b=2');
+  broker.kill();
+  disk.rename(pathOf(0), pathOf(0, '.log.deleted'));
+  const copies: SimulatedFileSystem[] = [];
+  disk.onStep = () => void copies.push(disk.copy(clock, seededRandom(1), false));
+  broker.start();
+  disk.onStep = () => {};
+  expect(copies.length).toBeGreaterThan(2);
+  for (const copy of copies) {
+    broker.kill();
+    disk.restore(copy);
+    broker.start();
+    expect(broker.manager.corruptionRegistry.all).toEqual([]);
+  }
+});
+
 test('a search by time goes on after a segment whose late records were deleted', () => {
   const broker = new Broker();
   broker.add('a=1');

@@ -109,6 +109,8 @@ export class LogLoader {
     this.#loadEpochs(names);
     if ((this.#options.cleanedOffset ?? 0) > 0) this.#epochs.enableFsync(this.#environment.filePool, true);
     this.#loadSegments(names);
+    // These explain the indexes without a segment, so they stay until those are gone.
+    for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name);
     this.#setAside(
       findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0, (segment) =>
         this.#withCorruptIndexes.add(segment),
@@ -196,7 +198,7 @@ export class LogLoader {
     const isTempFile = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
     if (!names.some(isTempFile)) return names;
     this.#tempFiles = names.filter(isTempFile);
-    for (const name of names) if (name.endsWith(DELETED_SUFFIX) || name.endsWith('.tmp')) this.#remove(name);
+    for (const name of names) if (name.endsWith('.tmp')) this.#remove(name);
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
     const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
     for (const name of cleaned) this.#remove(name);
