@@ -29,6 +29,8 @@ export interface FaultsOptions {
   readonly oracle: PartitionOracle;
   /** True when brokers sync every write before they acknowledge it. Then any disk may lose its unsynced data at any time. */
   readonly flushesEach: boolean;
+  /** True when the seed has only a few kinds of fault, and at least one that loses data. */
+  readonly isBare: boolean;
   /** The hosts of the clients, which may be cut off, too. */
   clientHosts(): readonly string[];
 }
@@ -108,9 +110,9 @@ export class Faults {
       () => network.breakConnections(),
       () => network.repeatOldRequests(),
     ];
-    this.#kindsNeedingHealth = someOf(random, needingHealth, 0).slice(0, 3);
+    this.#kindsNeedingHealth = someOf(random, needingHealth, Number(options.isBare)).slice(0, 3);
     const chosen = [
-      ...someOf(random, others, 2).slice(0, pick(random, [3, 5, others.length])),
+      ...someOf(random, others, 2).slice(0, pick(random, options.isBare ? [1, 2, 3] : [3, 5, others.length])),
       ...this.#kindsNeedingHealth,
     ];
     const repairs = chosen.slice(random.int(chosen.length)).map(() => () => this.#start() || network.heal());
@@ -122,11 +124,11 @@ export class Faults {
     this.#network.stop();
     this.#options.oracle.revealDamage();
     for (const node of this.#cluster.nodes) {
-      if (node.clock.isPaused) node.clock.resume();
       this.#cluster.emptyDisk(node);
       node.disk.failure = undefined;
       // The others wait for the death of such a node.
       if (this.#isOver || this.#forgetful?.node !== node) node.disk.dieWithin(Number.POSITIVE_INFINITY, () => {});
+      if (node.clock.isPaused) node.clock.resume();
     }
   }
 

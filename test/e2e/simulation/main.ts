@@ -3,7 +3,7 @@
  * [--json]`: runs scenarios in several processes. Prints the failed seeds, the command that repeats each of them, and how
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
  * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
- * without such clients. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
+ * without such clients, and `--load bare` those with more than a producer and a consumer. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
  * Each seed begins with a few scenarios of a single log; `--load log` runs only those.
  * `--lines` runs in one process, and prints how many lines of each directory of the server were reached.
  */
@@ -15,7 +15,7 @@ import { type Coverage, describeCoverage, NO_COVERAGE, sumOf } from './coverage.
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { COUNTED_SUFFIX, countLinesOf } from './line-coverage.ts';
 import { runLogScenarios } from './log-scenario.ts';
-import { type Load, planOf } from './plan.ts';
+import { planOf } from './plan.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
 import { describeBranches } from './rare-branches.ts';
 import { runRegistryScenario } from './registry/scenario.ts';
@@ -41,11 +41,13 @@ function numberOption(name: string, otherwise: number): number {
   return value;
 }
 
-function loadOption(): Load | 'registry' | 'log' | undefined {
+const LOADS = ['transactions', 'share', 'bare', 'registry', 'log'] as const;
+
+function loadOption(): (typeof LOADS)[number] | undefined {
   const text = option('load');
-  if (text === undefined || text === 'transactions' || text === 'share' || text === 'registry' || text === 'log')
-    return text;
-  throw new Error(`--load must be transactions, share, registry or log, received ${JSON.stringify(text)}`);
+  const found = LOADS.find((name) => name === text);
+  if (text === undefined || found !== undefined) return found;
+  throw new Error(`--load must be one of ${LOADS.join(', ')}, received ${JSON.stringify(text)}`);
 }
 
 const load = loadOption();
@@ -96,6 +98,7 @@ async function runSeed(seed: number): Promise<SeedReport> {
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
     if ((load === 'transactions' || load === 'share') && !planOf(seed).loads.includes(load)) continue;
+    if (load === 'bare' && !planOf(seed).isBare) continue;
     left--;
     yield seed;
   }

@@ -13,6 +13,8 @@ export interface Plan {
   readonly constants: Record<TunableConstant, number>;
   /** The clients that work beside the ordinary ones. */
   readonly loads: readonly Load[];
+  /** True when one producer and one consumer are the only clients. The saved time goes to many faults of a few kinds. */
+  readonly isBare: boolean;
   /** The values of `cleanup.policy` of the permanent topic. If there are several, the policy changes between them. */
   readonly policies: readonly string[];
   /** True when brokers sync every write before they acknowledge it. */
@@ -61,6 +63,15 @@ const PROPERTIES: Readonly<Record<string, readonly [number, ...number[]]>> = {
   'controller.quorum.fetch.snapshot.max.bytes': [500, 1_048_576],
 };
 
+const SEEDS_A_BARE = 3;
+const LOADS: readonly [Load[], ...Load[][]] = [
+  [],
+  ['transactions'],
+  ['transactions'],
+  ['share'],
+  ['transactions', 'share'],
+];
+
 const POLICIES: readonly [string[], ...string[][]] = [
   ['delete'],
   ['compact'],
@@ -75,11 +86,12 @@ const POLICIES: readonly [string[], ...string[][]] = [
 export function planOf(seed: number, brokerCount?: number): Plan {
   // The cluster's own random source has the seed itself.
   const random = seededRandom(seed ^ 0x5bd1e995);
-  const drawnCount = pick(random, [1, 1, 3, 3, 3, 3, 3, 3, 4, 5]);
+  const isBare = seed % SEEDS_A_BARE === 0;
+  const drawnCount = pick(random, isBare ? [3, 3, 4] : [1, 1, 3, 3, 3, 3, 3, 3, 4, 5]);
   const nodeCount = brokerCount ?? drawnCount;
   const flushesEach = random.int(4) === 0;
   const isOnLoopback = random.int(3) === 0;
-  const loads = pick<Load[]>(random, [[], ['transactions'], ['transactions'], ['share'], ['transactions', 'share']]);
+  const loads = isBare ? [] : pick(random, LOADS);
   const properties = {
     ...Object.fromEntries(Object.entries(PROPERTIES).map(([name, values]) => [name, String(pick(random, values))])),
     ...groupProperties(seed),
@@ -110,6 +122,7 @@ export function planOf(seed: number, brokerCount?: number): Plan {
       repairBytesPerStep: pick(random, [1, 8_388_608]),
     },
     loads,
+    isBare,
     policies: pick(random, POLICIES),
     flushesEach,
     isOnLoopback,

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The rarest branch is reached by about one seed in forty. With fewer seeds than this, it could be missed by chance. */
+/** The rarest branch is reached by about one seed in thirty. With fewer seeds than this, it could be missed by chance. */
 export const MIN_SEEDS = 400;
 
 /** Must be called in the root of the repository. */

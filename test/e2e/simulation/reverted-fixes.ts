@@ -525,6 +525,12 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     to: 'false',
   },
   {
+    name: 'a crash during a start turns an interrupted deletion into a loss',
+    file: LOG_LOADER,
+    from: "if (name.endsWith('.tmp')) this.#remove(name);",
+    to: "if (name.endsWith('.tmp') || name.endsWith(DELETED_SUFFIX)) this.#remove(name);",
+  },
+  {
     name: 'a damaged last batch makes the leader epochs look wrong',
     file: LOG_LOADER,
     from: '=== latestEpoch || last.health.corruptRanges.length > 0)',

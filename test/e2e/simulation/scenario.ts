@@ -30,6 +30,7 @@ const SETTLE_LIMIT_MS = 60_000;
 const IMAGE_CHECK_INTERVAL_MS = 500;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
+const BARE_ACTIONS = 30;
 /** A calm period ends after this time, even if the cluster is not well again. */
 const CALM_LIMIT_MS = 5000;
 
@@ -88,7 +89,7 @@ class Scenario {
   readonly #time: Timeline;
 
   constructor(options: ScenarioOptions, plan: Plan) {
-    const { loads, flushesEach, policies } = plan;
+    const { loads, flushesEach, policies, isBare } = plan;
     this.#options = options;
     this.#plan = plan;
     this.#loads = loads;
@@ -106,7 +107,7 @@ class Scenario {
       this.#cluster.brokers.map((node) => [node, recoveryCheckOf(this.#cluster, this.#partitions, node)]),
     );
     this.#loneRestarts = new LoneRestarts(this.#cluster, this.#partitions);
-    this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(2);
+    this.#partitionCount = loads.includes('transactions') ? 2 : 1 + this.#cluster.random.int(isBare ? 1 : 2);
     const context: ActorContext = { cluster: this.#cluster, oracle: this.#partitions };
     const workload = new Workload(context, TOPIC);
     this.#workload = workload;
@@ -114,6 +115,7 @@ class Scenario {
       cluster: this.#cluster,
       oracle: this.#partitions,
       flushesEach,
+      isBare,
       clientHosts: () => workload.hosts,
     });
     this.#administrator = new Administrator({
@@ -161,7 +163,14 @@ class Scenario {
       'the share group gets no configs',
     );
     if (this.#loads.includes('transactions')) this.#workload.startTransactions(context);
-    this.#workload.addTopic(TOPIC, 'main', this.#partitionCount, this.#loads.includes('transactions') ? 1 : 2);
+    const { isBare } = this.#plan;
+    this.#workload.addTopic(
+      TOPIC,
+      'main',
+      this.#partitionCount,
+      isBare || this.#loads.includes('transactions') ? 1 : 2,
+    );
+    if (isBare) return;
     this.#workload.startMembers();
     if (this.#cluster.random.int(3) === 0) this.#administrator.createAnother();
     // Coordinators need a while to create their topics. Most faults should meet them at work.
@@ -244,10 +253,12 @@ class Scenario {
 
   async #chaos(): Promise<void> {
     const { random } = this.#cluster;
-    const actionCount = this.#options.actionCount ?? MIN_ACTIONS + random.int(MAX_ACTIONS - MIN_ACTIONS);
-    const pauseMs = pick(random, [100, 400, 1400]);
+    const { isBare } = this.#plan;
+    const drawnCount = isBare ? BARE_ACTIONS : MIN_ACTIONS + random.int(MAX_ACTIONS - MIN_ACTIONS);
+    const actionCount = this.#options.actionCount ?? drawnCount;
+    const pauseMs = pick(random, isBare ? [100, 400] : [100, 400, 1400]);
     // Many faults are possible only in a healthy cluster.
-    const actionsPerCalm = pick(random, [2, 4, 8, actionCount]);
+    const actionsPerCalm = pick(random, isBare ? [1, 2, 3] : [2, 4, 8, actionCount]);
     await this.#time.runFor(random.int(1500));
     for (let i = 0; i < actionCount; i++) {
       if (this.#plan.isOnLoopback) {
@@ -263,7 +274,7 @@ class Scenario {
     this.#cluster.trace('all faults end');
     this.#faults.stop();
     if (this.#loads.length > 0) this.#faults.levelClocks();
-    if (random.int(3) === 0) await this.#outage();
+    if (isBare || random.int(3) === 0) await this.#outage();
   }
 
   async #calmPeriod(): Promise<void> {

@@ -51,6 +51,8 @@ export class SimulatedClient {
   readonly #connections = new Map<string, PeerConnection>();
   #topics = new Map<string, KnownTopic>();
   #isRefreshing = false;
+  /** The node that left the last request for metadata unanswered. Like a real client, this one then asks another. */
+  #silentNodeId: number | undefined;
 
   constructor(cluster: SimulatedCluster, name: string) {
     this.cluster = cluster;
@@ -171,7 +173,8 @@ export class SimulatedClient {
     }
     this.#isRefreshing = true;
     const body = { topics: null, allowAutoTopicCreation: false };
-    const nodeId = this.anyNode();
+    const others = this.cluster.brokers.filter(({ id }) => id !== this.#silentNodeId);
+    const nodeId = others[this.cluster.random.int(Math.max(1, others.length))]?.id ?? this.anyNode();
     this.send(
       nodeId,
       metadataRequest,
@@ -180,6 +183,7 @@ export class SimulatedClient {
       METADATA_TIMEOUT_MS,
       (response) => {
         this.#isRefreshing = false;
+        this.#silentNodeId = response === undefined ? nodeId : undefined;
         if (response !== undefined) this.#learn(response.topics);
         done();
       },

@@ -72,7 +72,13 @@ class RegistryScenario {
     this.#oracle.compact(SCHEMAS_TOPIC);
     cluster.observer = this.#oracle;
     // The only topic syncs every write, so any disk may lose its unsynced data.
-    this.#faults = new Faults({ cluster, oracle: this.#oracle, flushesEach: true, clientHosts: () => [] });
+    this.#faults = new Faults({
+      cluster,
+      oracle: this.#oracle,
+      flushesEach: true,
+      isBare: false,
+      clientHosts: () => [],
+    });
     this.#time = new Timeline(
       cluster,
       (touched) => {
