@@ -129,6 +129,8 @@ export class DiskCopy {
     const bytes = disk.readFile(pathOf('.log'));
     for (const suffix of keepsIndexes ? ['.log'] : ['.log', '.index', '.timeindex', '.txnindex'])
       disk.remove(pathOf(suffix));
+    // The loss lowers the recovery point, which may be the only evidence of an unfinished first compaction.
+    if (expected.committed.isCompacted) expected.config = { ...expected.config, cleanupPolicy: ['compact'] };
     expected.lost = { offset, restore: () => disk.writeFileAtomically(pathOf('.log'), bytes) };
     return `the loss of ${pathOf('.log')}${keepsIndexes ? '' : ' and its indexes'}`;
   }
