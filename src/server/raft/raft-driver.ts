@@ -133,8 +133,17 @@ export class RaftDriver {
     return Math.min(this.#fetchFromBootstrapServer(), this.#remainingMs(state.electionDeadlineMs));
   }
 
+  // A fetch offset acknowledges all records before it, so they must be on disk. Any server may be the leader.
+  #awaitsSync(): boolean {
+    const { syncer, options, isVoter } = this.#core;
+    if (!(isVoter || options.canBecomeVoter) || !syncer.isBehind) return false;
+    syncer.sync();
+    return true;
+  }
+
   #fetchFromBootstrapServer(): number {
     const core = this.#core;
+    if (this.#awaitsSync()) return NEVER;
     const server = core.requests.findReadyBootstrapServer();
     if (server === undefined) return core.requests.backoffBeforeBootstrapServerMs();
     const { epoch, leaderId } = core.leaderAndEpoch;
@@ -292,12 +301,8 @@ export class RaftDriver {
 
   // A leader that does not respond may have lost its role. Another node may know the new leader.
   #fetchFromBestNode(state: FollowerState): number {
-    const { requests, localKey, syncer, options, isVoter } = this.#core;
-    // The fetch offset acknowledges all records before it, so they must be on disk.
-    if ((isVoter || options.canBecomeVoter) && syncer.isBehind) {
-      syncer.sync();
-      return NEVER;
-    }
+    const { requests, localKey } = this.#core;
+    if (this.#awaitsSync()) return NEVER;
     const leader = this.#core.leaderDestination(state);
     if (leader.id === localKey.id) return NEVER;
     if (requests.hasTimedOut(leader.id)) {

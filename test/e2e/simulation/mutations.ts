@@ -95,8 +95,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a voter acknowledges metadata that it has not synced',
     file: 'src/server/raft/raft-driver.ts',
-    from: 'if ((isVoter || options.canBecomeVoter) && syncer.isBehind) {',
-    to: 'if (isVoter && options.canBecomeVoter && syncer.isBehind && localKey.id < 0) {',
+    from: '|| !syncer.isBehind) return false;',
+    to: '|| true) return false;',
   },
   {
     name: "the quorum's leader counts itself before it has synced",

@@ -18,6 +18,7 @@ import type {
   SnapshotContent,
 } from '../../../src/server/raft/raft-types.ts';
 import { writeBootstrapCheckpoint } from '../../../src/server/raft/storage/bootstrap-checkpoint.ts';
+import { durableEnd } from '../../e2e/simulation/checks/durable-quorum.ts';
 import { ProcessClock, SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { SimulatedNetwork } from '../../e2e/simulation/simulated-network.ts';
@@ -315,6 +316,11 @@ export class Quorum {
     done: (result: RaftResult<A>) => void,
   ): void {
     const { process } = from;
+    if (api === 'Fetch' && from.canBecomeVoter && this.distort === undefined) {
+      const offset = (request as RaftApis['Fetch']['request']).topics?.[0]?.partitions?.[0]?.fetchOffset ?? 0;
+      if (offset > durableEnd(from.disk.durableFiles(DIRECTORY)))
+        this.fatal.push(new Error(`node ${from.id} acknowledges the records before ${offset}, which are not synced`));
+    }
     const to = [...this.nodes.values()].find((one) => one.port === destination.port);
     let isDone = false;
     const finish = (result: RaftResult<A>): void => {

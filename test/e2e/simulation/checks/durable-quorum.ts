@@ -4,8 +4,12 @@ import type { SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 
 /** The end of the synced records and snapshots. */
 export function durableMetadataEnd(cluster: SimulatedCluster, node: SimulatedNode): number {
+  return durableEnd(node.disk.durableFiles(cluster.metadataDirectoryOf(node)));
+}
+
+export function durableEnd(files: ReadonlyMap<string, Buffer>): number {
   let end = 0;
-  for (const [name, bytes] of node.disk.durableFiles(cluster.metadataDirectoryOf(node))) {
+  for (const [name, bytes] of files) {
     if (name.endsWith('.checkpoint')) end = Math.max(end, Number.parseInt(name, 10));
     if (!name.endsWith('.log')) continue;
     for (let at = 0; at + batch.BATCH_HEADER_SIZE <= bytes.length; at += batch.batchSizeBytes(bytes, at)) {
