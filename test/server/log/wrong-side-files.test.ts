@@ -207,6 +207,28 @@ describe('a refreshed backup', () => {
     },
   );
 
+  test('reports no damage in a merged segment whose last batch has lost a record', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    const builder = new BatchBuilder();
+    for (const key of ['b', 'c']) builder.append(broker.clock.nowMs(), Buffer.from(key), Buffer.from('2'));
+    broker.log.appendAsLeader(builder.finish(), 0);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    const long = 'x'.repeat(300);
+    broker.add(`b=${long}`);
+    broker.log.roll();
+    broker.add('d=1');
+    broker.log.updateConfig({ ...broker.log.config, segmentBytes: 400 });
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 4, 5]);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:2', `4:${long}`, '5:1'], []]);
+  });
+
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });

@@ -3,12 +3,15 @@
  * deleting files, as with `cp -a`. They must not make the live records look corrupt or incomplete.
  */
 import { dirname } from 'node:path';
+import { attempt } from '../../../common/base/errors.ts';
 import * as batch from '../../../common/records/record-batch.ts';
+import { forEachRecord } from '../../../common/records/record-cursor.ts';
 import { suffixedLogDirPath } from '../directories/directory-removal.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { hasValidCrc } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
-import { readLastHeader } from './segment-tail.ts';
+import type { SegmentScanner } from '../segments/segment-scanner.ts';
+import { type LastHeader, readLastHeader } from './segment-tail.ts';
 
 /**
  * The segments that an earlier one reaches into, because the cleaner has merged them into it, or it has grown again after a truncation.
@@ -30,8 +33,8 @@ export function findMergedSegments(
     // The CRC does not cover the base offset, so an index, a copy or the batch before it must confirm it.
     const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
     const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
-    const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset));
-    const isCopied = copy !== undefined && batch.storedCrc(copy.buffer, copy.at) === last.crc;
+    const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset, 'full'));
+    const isCopied = copy !== undefined && attempt(() => isSameBatch(segment, last, copy)) === true;
     if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
     // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work, unless another leader
     // has written that offset: a follower copies gaps, and its truncation may have been undone.
@@ -50,6 +53,23 @@ export function findMergedSegments(
     }
   }
   return [...merged];
+}
+
+/** True when a segment's last batch is `copy`, or what compaction has left of it. */
+function isSameBatch(segment: LogSegment, last: LastHeader, { buffer, at, sizeBytes }: SegmentScanner): boolean {
+  if (batch.storedCrc(buffer, at) === last.crc) return true;
+  const recordsOf = (bytes: Buffer): string[] => {
+    const records: string[] = [];
+    forEachRecord(bytes, (cursor) =>
+      records.push(`${cursor.offset} ${cursor.timestamp} ${cursor.key()?.toString('hex')}`),
+    );
+    return records;
+  };
+  const all = new Set(recordsOf(buffer.subarray(at, at + sizeBytes)));
+  const bytes = Buffer.alloc(last.sizeBytes);
+  segment.file.handle().read(bytes, 0, bytes.length, last.position);
+  const left = recordsOf(bytes);
+  return left.length > 0 && left.length < all.size && left.every((record) => all.has(record));
 }
 
 /**

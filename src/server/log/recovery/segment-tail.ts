@@ -4,7 +4,7 @@ import type { LogSegment } from '../segments/log-segment.ts';
 
 const headerBytes = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
-interface LastHeader extends BatchHeaderInfo {
+export interface LastHeader extends BatchHeaderInfo {
   readonly position: number;
   readonly crc: number;
   /** The offset after the previous batch, if that was read. */
