@@ -170,6 +170,29 @@ test('lost leader epochs are rebuilt, although the last segment with bytes has n
   expect(broker.log.epochForOffset(0)).toBe(3);
 });
 
+test('a kill while lost leader epochs are rebuilt leaves the earlier records their epoch', () => {
+  const broker = new Broker({ flushMessages: 1 });
+  const { disk, clock } = broker;
+  broker.add('a=1', 3);
+  broker.log.roll();
+  broker.add('b=1', 4);
+  broker.manager.checkpoint();
+  broker.kill();
+  disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '');
+  const copies: SimulatedFileSystem[] = [];
+  disk.onStep = () => void copies.push(disk.copy(clock, seededRandom(1), false));
+  broker.start();
+  disk.onStep = undefined;
+  expect(copies.length).toBeGreaterThan(0);
+  for (const copy of copies) {
+    broker.kill();
+    disk.restore(copy);
+    broker.start();
+    // A later first epoch would count as the former log start, and a gap before it as deleted records.
+    expect(disk.readFile('/data/t-0/leader-epoch-checkpoint').toString()).toBe('0\n2\n3 0\n4 1\n');
+  }
+});
+
 describe('a refreshed backup', () => {
   test.each(['a stop', 'a kill'])('keeps the records that replaced a truncated segment, after %s', (end) => {
     const broker = new Broker();

@@ -140,6 +140,8 @@ export class LogLoader {
     if (this.#hasRestoredHead || lacksEarlyEpochs) this.#epochs.replace(epochsInRecords(source));
     else this.#correctEpochs(source);
     this.#epochs.truncateFromStart(epochStartOffset);
+    // Only now is the list complete.
+    this.#epochs.write();
     producers.removeStraySnapshots(this.#segments.map((segment) => segment.baseOffset));
     this.#replayProducers(producers, logStartOffset, logEndOffset, clock.nowMs());
     return {
@@ -527,8 +529,6 @@ export class LogLoader {
       if (aborted !== undefined) aborts.push(aborted);
     });
     rebuildTransactionIndex(this.#segments, segment, oldAborts, aborts);
-    // The file is written once per segment, because a single broker's metadata log has a new epoch for every start.
-    this.#epochs.write();
     producers.takeSnapshot();
     segment.seal();
   }
