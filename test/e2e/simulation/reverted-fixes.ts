@@ -536,4 +536,16 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: '=== latestEpoch || last.health.corruptRanges.length > 0)',
     to: '=== latestEpoch)',
   },
+  {
+    name: 'a kill during a start leaves only the last leader epochs',
+    file: LOG_LOADER,
+    from: '    producers.takeSnapshot();\n    segment.seal();',
+    to: '    this.#epochs.write();\n    producers.takeSnapshot();\n    segment.seal();',
+  },
+  {
+    name: 'a broker asks only its former leader whether the controllers were formatted again',
+    file: 'src/server/raft/replication/replication.ts',
+    from: 'if (!core.logMatch.checkEpoch(source, response)) return false;',
+    to: 'core.logMatch.checkEpoch(source, response);',
+  },
 ];

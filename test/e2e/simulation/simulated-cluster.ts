@@ -75,6 +75,8 @@ export interface ClusterOptions {
   /** Further broker properties. */
   readonly properties?: Readonly<Record<string, string>>;
   readonly environment?: Partial<BrokerEnvironment>;
+  /** The message of an error that may stop a node. */
+  readonly expectedError?: RegExp;
   /** Gets a line for each thing that happens; set only when a person wants to read it. */
   readonly trace?: ((line: string) => void) | undefined;
 }
@@ -337,8 +339,9 @@ export class SimulatedCluster {
     };
   }
 
-  // Tells whether a full or failed disk explains the error.
+  // Tells whether the error is expected, or a full or failed disk explains it.
   #isExcused(node: SimulatedNode, error: unknown): boolean {
+    if (this.#options.expectedError?.test(String(error))) return true;
     const { life, lastFullLife, lastFailedLife } = node;
     if (life !== lastFullLife && life !== lastFailedLife) return false;
     if (error instanceof KafkaError) return error.errorName === 'KAFKA_STORAGE_ERROR';

@@ -43,15 +43,16 @@ export class LogMatchCheck {
     return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
   }
 
-  /** Called for every Fetch response. */
-  checkEpoch({ host, port }: RaftDestination, response: FetchResponse): void {
+  /** Called for every Fetch response. Returns false when its sender lacks an epoch of this log, so that another voter must be asked. */
+  checkEpoch({ host, port }: RaftDestination, response: FetchResponse): boolean {
     const partition = response.responses[0]?.partitions[0];
-    if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
+    if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return true;
     const { leaderId, leaderEpoch } = partition.currentLeader;
-    if (leaderId < 0 || leaderEpoch >= this.#lastEpochWithLeader) return;
+    if (leaderId < 0 || leaderEpoch >= this.#lastEpochWithLeader) return true;
     const { voters } = this.#core.controlState;
     const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
     if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
+    return false;
   }
 
   /**

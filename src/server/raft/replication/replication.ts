@@ -265,7 +265,7 @@ export function resetFetchTimeout(core: RaftCore, state: FollowerState): void {
 }
 
 export function handleFetchResponse(core: RaftCore, source: RaftDestination, response: FetchResponse): boolean {
-  core.logMatch.checkEpoch(source, response);
+  if (!core.logMatch.checkEpoch(source, response)) return false;
   if (response.errorCode !== ErrorCode.NONE) {
     logUnexpectedError(core, 'Fetch', response.errorCode);
     return false;
