@@ -1,7 +1,7 @@
 /**
- * `npm run mutate -- [--only TEXT,…] [--seconds N] [--from N] [--workers N]`: measures how soon the simulation finds bugs. It bundles
- * ottla with one mutation at a time, and prints the CPU time until a fresh seed fails that passes without the mutation. `--seconds`
- * limits that time. A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation is missed.
+ * `npm run mutate -- [--only TEXT,…] [--seconds N] [--from N] [--workers N]`: measures how soon the simulation finds bugs. For each
+ * mutation, it prints the CPU time until a fresh seed fails that passes without the mutation. `--seconds` limits that time.
+ * A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation is missed.
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -9,8 +9,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { getOrInsert } from '../../../src/common/base/get-or-insert.ts';
+import { type Candidate, searchMutations } from './mutation-search.ts';
+import { mutatedSource, switchOf, withSwitches } from './mutation-switches.ts';
 import { MUTATIONS, type Mutation } from './mutations.ts';
-import { runPool, type SeedReport } from './pool.ts';
+import { SeedWorker } from './pool.ts';
 
 const CACHE_DIRECTORY = 'node_modules/.cache/ottla';
 const LIMIT_MS = 1000 * Number(option('seconds') ?? 600);
@@ -20,7 +22,7 @@ const BUNDLE: BuildOptions = {
   platform: 'node',
   target: 'node20',
   packages: 'external',
-  logLevel: 'warning',
+  logLevel: 'error',
 };
 
 function option(name: string): string | undefined {
@@ -28,15 +30,13 @@ function option(name: string): string | undefined {
   return at < 0 ? undefined : process.argv[at + 1];
 }
 
-function mutated({ name, file, from, to }: Mutation): Plugin {
-  const path = join(process.cwd(), file);
-  const source = readFileSync(path, 'utf8');
-  if (source.split(from).length !== 2) throw new Error(`"${name}": ${file} must have this text exactly once: ${from}`);
+function mutated(mutation: Mutation): Plugin {
+  const contents = mutatedSource(mutation);
   return {
     name: 'mutation',
     setup: ({ onLoad }) => {
-      onLoad({ filter: /\.ts$/ }, (loaded) =>
-        loaded.path === path ? { contents: source.replace(from, () => to), loader: 'ts' } : undefined,
+      onLoad({ filter: /\.ts$/ }, ({ path }) =>
+        path === resolve(mutation.file) ? { contents, loader: 'ts' } : undefined,
       );
     },
   };
@@ -47,51 +47,36 @@ function report({ name }: Mutation, isFound: boolean, summary: string, failure: 
   return isFound;
 }
 
-async function bundleSimulation(name: string, plugins: Plugin[]): Promise<string> {
+/** Returns the number of mutations that the simulation misses. */
+async function simulationMisses(mutations: readonly Mutation[]): Promise<number> {
+  const switches = mutations.map(switchOf);
+  const outfile = `${CACHE_DIRECTORY}/mutants-${process.pid}.mjs`;
   mkdirSync(CACHE_DIRECTORY, { recursive: true });
-  const outfile = `${CACHE_DIRECTORY}/${name}-${process.pid}.mjs`;
   process.once('exit', () => rmSync(outfile, { force: true }));
-  await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins });
-  return outfile;
-}
-
-let original: Promise<string> | undefined;
-
-async function failsWithoutMutation({ seed }: SeedReport): Promise<boolean> {
-  original ??= bundleSimulation('original', []);
-  const { failed } = await runPool({ file: await original, args: [], workers: 1, seeds: [seed].values() });
-  for (const { failures } of failed) process.stdout.write(`fails without a mutation: ${failures[0]?.slice(0, 200)}\n`);
-  return failed.length > 0;
-}
-
-/** The CPU time that each mutation took; Infinity when it was missed. */
-const timesMs: number[] = [];
-
-async function simulationFinds(mutation: Mutation): Promise<boolean> {
-  const file = await bundleSimulation('mutant', [mutated(mutation)]);
-  const firstSeed = Number(option('from') ?? randomInt(1_000_000, 1_000_000_000));
-  let [nextSeed, usedMs, hasFailed] = [firstSeed, 0, false];
-  function* seeds(): Generator<number> {
-    for (hasFailed = false; !hasFailed && usedMs < LIMIT_MS; ) yield nextSeed++;
-  }
-  const onReport = ({ cpuMs, failures }: SeedReport): void => {
-    usedMs += cpuMs;
-    hasFailed ||= failures.length > 0;
-  };
-  let found: SeedReport | undefined;
-  while (found === undefined && usedMs < LIMIT_MS) {
-    const { failed } = await runPool({
-      file,
-      args: [],
-      workers: Number(option('workers') ?? 1),
-      seeds: seeds(),
-      onReport,
-    });
-    for (const failure of failed) if (found === undefined && !(await failsWithoutMutation(failure))) found = failure;
-  }
-  timesMs.push(found === undefined ? Number.POSITIVE_INFINITY : usedMs);
-  const summary = `${(usedMs / 1000).toFixed(1)} s of CPU time, ${nextSeed - firstSeed} seeds`;
-  return report(mutation, found !== undefined, summary, found?.failures[0]?.split('\n')[0] ?? '');
+  await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins: [withSwitches(switches)] });
+  const candidates = switches.map((each, index): Candidate => ({ index, switch: each, cpuMs: 0, seedCount: 0 }));
+  const workers = Array.from({ length: Number(option('workers') ?? 1) }, () => new SeedWorker(outfile, []));
+  await searchMutations({
+    candidates,
+    workers: workers.map((worker) => worker.run.bind(worker)),
+    firstSeed: Number(option('from') ?? randomInt(1_000_000, 1_000_000_000)),
+    limitMs: LIMIT_MS,
+    onDone: ({ switch: { mutation }, cpuMs, seedCount, failure }) => {
+      const summary = `${(cpuMs / 1000).toFixed(1)} s of CPU time, ${seedCount} seeds`;
+      report(mutation, failure !== undefined, summary, failure?.split('\n')[0] ?? '');
+    },
+    onFailureWithoutMutation: (failure) => process.stdout.write(`fails without a mutation: ${failure.slice(0, 200)}\n`),
+  });
+  for (const worker of workers) worker.close();
+  const timesMs = candidates
+    .flatMap(({ failure, cpuMs }) => (failure === undefined ? [] : cpuMs))
+    .sort((a, b) => a - b);
+  const medianMs = timesMs[candidates.length >> 1];
+  const median = medianMs === undefined ? 'above that limit' : `${(medianMs / 1000).toFixed(1)} s`;
+  process.stdout.write(
+    `The simulation found ${timesMs.length} of ${candidates.length} mutations within ${LIMIT_MS / 1000} s of CPU time each. Median: ${median}\n`,
+  );
+  return candidates.length - timesMs.length;
 }
 
 type Tests = NonNullable<Mutation['test']>;
@@ -141,19 +126,9 @@ async function testsFind(mutation: Mutation, tests: Tests): Promise<boolean> {
   return report(mutation, failed.length > 0, `${tests.file}: ${failed.length} failed`, failed.join('; '));
 }
 
-process.setMaxListeners(0);
 const texts = option('only')?.split(',') ?? [''];
-let missed = 0;
-for (const mutation of MUTATIONS) {
-  if (!texts.some((text) => mutation.name.includes(text) || mutation.file.includes(text))) continue;
-  if (!(await (mutation.test === undefined ? simulationFinds(mutation) : testsFind(mutation, mutation.test)))) missed++;
-}
-if (timesMs.length > 0) {
-  const medianMs = timesMs.sort((a, b) => a - b)[timesMs.length >> 1] ?? 0;
-  const median = Number.isFinite(medianMs) ? `${(medianMs / 1000).toFixed(1)} s` : 'above that limit';
-  const foundCount = timesMs.filter(Number.isFinite).length;
-  process.stdout.write(
-    `The simulation found ${foundCount} of ${timesMs.length} mutations within ${LIMIT_MS / 1000} s of CPU time each. Median: ${median}\n`,
-  );
-}
+const chosen = MUTATIONS.filter(({ name, file }) => texts.some((text) => name.includes(text) || file.includes(text)));
+const simulated = chosen.filter(({ test }) => test === undefined);
+let missed = simulated.length === 0 ? 0 : await simulationMisses(simulated);
+for (const mutation of chosen) if (mutation.test !== undefined && !(await testsFind(mutation, mutation.test))) missed++;
 process.exitCode = missed > 0 ? 1 : 0;

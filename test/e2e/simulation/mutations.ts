@@ -71,8 +71,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a fenced broker stays the leader',
     file: 'src/server/metadata/controller/partitions/partition-change.ts',
-    from: 'isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId),',
-    to: 'isAcceptable = (brokerId: number): boolean => isBrokerActive(state.image, brokerId) || true,',
+    from: 'partition, target.isAcceptableLeader);',
+    to: 'partition, target.isAcceptableLeader ?? (() => true));',
   },
   {
     name: 'a reassignment ends before its new replicas are in sync',

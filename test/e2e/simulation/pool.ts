@@ -36,7 +36,7 @@ export interface PoolOptions {
 }
 
 /** Runs seeds in several worker processes. Each worker runs one seed at a time. */
-export function runPool(options: PoolOptions): Promise<PoolResult> {
+export async function runPool(options: PoolOptions): Promise<PoolResult> {
   const failed: SeedReport[] = [];
   let coverage = NO_COVERAGE;
   const branches: Record<string, number> = {};
@@ -50,38 +50,56 @@ export function runPool(options: PoolOptions): Promise<PoolResult> {
     if (report.failures.length > 0) failed.push(report);
     options.onReport?.(report, done);
   };
-  const runWorker = (): Promise<void> =>
-    new Promise((ended, broke) => {
-      let current: number | undefined;
-      const next = (worker: ChildProcess): void => {
-        const { value, done: isDone } = options.seeds.next();
-        current = isDone === true ? undefined : value;
-        if (current === undefined) worker.disconnect();
-        else worker.send({ seed: current });
-      };
-      const worker = fork(options.file, [...options.args, '--worker'], { stdio: 'inherit', execArgv: NODE_OPTIONS });
-      worker.on('message', (message: SeedReport) => {
-        addReport(message);
-        next(worker);
-      });
-      worker.on('error', broke);
-      worker.on('exit', (code, signal) => {
-        if (current === undefined) ended();
-        else {
-          const what = `seed ${current}: the process that ran it ended with ${signal ?? code}`;
-          addReport({ seed: current, coverage: undefined, failures: [what], branches: [], cpuMs: 0 });
-          runWorker().then(ended, broke);
-        }
-      });
-      next(worker);
-    });
-  const workers = Array.from({ length: options.workers }, () => runWorker());
-  return Promise.all(workers).then(() => ({ seeds: done, failed, coverage, branches, cpuMs }));
+  const work = async (): Promise<void> => {
+    const worker = new SeedWorker(options.file, options.args);
+    for (let next = options.seeds.next(); next.done !== true; next = options.seeds.next())
+      addReport(await worker.run(next.value));
+    worker.close();
+  };
+  await Promise.all(Array.from({ length: options.workers }, work));
+  return { seeds: done, failed, coverage, branches, cpuMs };
 }
 
-/** The worker's side of {@link runPool}: runs each seed that the parent process sends. */
+interface Job {
+  readonly seed: number;
+  /** The indexes of the mutations to turn on, in a bundle that has their switches. */
+  readonly mutations: readonly number[];
+}
+
+/** A process that runs one seed at a time. If a seed ends the process, the next seed gets a new one. */
+export class SeedWorker {
+  readonly #start: () => ChildProcess;
+  #process: ChildProcess | undefined;
+
+  constructor(file: string, args: readonly string[]) {
+    this.#start = () => fork(file, [...args, '--worker'], { stdio: 'inherit', execArgv: NODE_OPTIONS });
+  }
+
+  run(seed: number, mutations: readonly number[] = []): Promise<SeedReport> {
+    this.#process ??= this.#start();
+    const child = this.#process;
+    const startedMs = performance.now();
+    for (const event of ['error', 'exit']) child.removeAllListeners(event);
+    return new Promise((resolve, reject) => {
+      child.once('message', resolve).once('error', reject);
+      child.once('exit', (code, signal) => {
+        this.#process = undefined;
+        const what = `seed ${seed}: the process that ran it ended with ${signal ?? code}`;
+        resolve({ seed, coverage: undefined, failures: [what], branches: [], cpuMs: performance.now() - startedMs });
+      });
+      child.send({ seed, mutations } satisfies Job);
+    });
+  }
+
+  close(): void {
+    this.#process?.disconnect();
+  }
+}
+
+/** The worker's side of {@link SeedWorker}: runs each seed that the parent process sends. */
 export function serveSeeds(run: (seed: number) => Promise<SeedReport>): void {
-  process.on('message', ({ seed }: { readonly seed: number }) => {
+  process.on('message', ({ seed, mutations }: Job) => {
+    Object.assign(globalThis, { activeMutations: mutations });
     void run(seed).then((report) => process.send?.(report));
   });
 }

@@ -35,14 +35,14 @@ export const REGISTRY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the registry responds before the replicas have the schema',
     file: 'src/schema-registry/store/schemas-topic.ts',
-    from: 'const ACKS_ALL = -1;',
-    to: 'const ACKS_ALL = 1;',
+    from: '{ acks: ACKS_ALL,',
+    to: '{ acks: 1,',
   },
   {
     name: 'the schemas of the registry are not synced to the disk',
     file: 'src/server/metadata/controller/topics/schemas-topic.ts',
-    from: "  { name: 'flush.messages', value: '1' },\n",
-    to: '',
+    from: 'DEFAULT_CONFIGS.filter(({ name }) => ',
+    to: "DEFAULT_CONFIGS.filter(({ name }) => name !== 'flush.messages' && ",
   },
   {
     name: 'retention deletes the schemas of the registry',
