@@ -1,6 +1,7 @@
 import { randomUuid } from '../../../src/common/base/random.ts';
 import type { MetadataImage } from '../../../src/server/metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
+import { isDamageOf } from './checks/committed-partition.ts';
 import { durableMetadataEnd } from './checks/durable-quorum.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { damageMetadata, loseMiddleSegment, loseRecords } from './file-damage.ts';
@@ -194,9 +195,8 @@ export class Faults {
     if (node.server.view.lostReplicas().some(({ state }) => state === 'waiting' || state === 'copying')) return;
     const replicated = newestPartitions(this.#cluster).filter(({ replicas }) => replicas.includes(node.id));
     // A reassignment may have taken the damaged replica away.
-    const hasDamage = [...node.server.internals.replicaManager.partitions()].some(
-      ({ topicId, partition, log }) =>
-        this.#options.oracle.committed(topicId, partition).damage?.directory === log.directory,
+    const hasDamage = [...node.server.internals.replicaManager.partitions()].some(({ topicId, partition, log }) =>
+      isDamageOf(this.#options.oracle.committed(topicId, partition).damage, log),
     );
     if (replicated.every(({ isr }) => isr.includes(node.id)) && !hasDamage) this.#forgetful = undefined;
   }

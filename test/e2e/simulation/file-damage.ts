@@ -8,7 +8,7 @@ import type { DamagedRecords } from './checks/committed-partition.ts';
 import { pick } from './plan.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
 
-const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
 /** The ends of the names of the files that only save work. */
 const SIDE_FILES = [
   'recovery-point-offset-checkpoint',

@@ -13,7 +13,7 @@ import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { FilePool } from '../../../src/server/log/segments/file-pool.ts';
 import { batchesOf, CommittedPartition, type HeldRecords } from './checks/committed-partition.ts';
-import { type KeptLog, keptLogProblem } from './checks/durability.ts';
+import { durabilityProblem, type KeptLog, keptLogProblem } from './checks/durability.ts';
 import { RecoveryCheck } from './checks/recovery.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './checks/side-files.ts';
 import { appendRecord, newRecord } from './clients/simulated-record.ts';
@@ -28,6 +28,7 @@ const LOG_COUNT = 12;
 const TOPIC = 'log';
 const DIRECTORY = '/data';
 const STEP_MS = 100;
+const IDEMPOTENT_PRODUCER = 1;
 
 /** Throws {@link SimulationFailure}. */
 export function runLogScenarios({ seed, trace }: ScenarioOptions): void {
@@ -143,7 +144,7 @@ class LogScenario {
       random,
       { eventsPerCopy: 5, stepsPerCopy: pick(random, [15, 60]) },
     );
-    const producerIds = someOf(random, [-1, 1, 2, 3]);
+    const producerIds = someOf(random, [-1, IDEMPOTENT_PRODUCER, 2, 3]);
     const others = {
       roll: () => this.#log.roll(),
       flush: () => this.#log.flushInBackground(),
@@ -151,6 +152,7 @@ class LogScenario {
       'delete records': () => this.#deleteRecords(),
       'change the policy': () => this.#changePolicy(),
       restart: () => this.#restart(),
+      retry: () => this.#retry(),
     };
     const operations = [
       ...Array(3).fill(['append', () => this.#append(producerIds)]),
@@ -168,6 +170,7 @@ class LogScenario {
       const problem =
         keptLogProblem(this.#keptLog(), this.#log, held) ??
         this.#committed.deletionProblem(before, held) ??
+        durabilityProblem(this.#log, this.#disk) ??
         (name === 'truncate' || name === 'restart' ? this.#sideFileProblem() : undefined);
       if (problem !== undefined) throw new Error(`after "${name}", a single log ${problem}`);
       recovery.check(true);
@@ -198,11 +201,26 @@ class LogScenario {
         continue;
       }
       const builder = new BatchBuilder();
-      for (let count = 1 + random.int(2); count > 0; count--)
-        appendRecord(builder, this.#clock.nowMs() - random.int(50), newRecord('p', 0, this.#recordCount++, random));
+      const hasTimestamps = producerId >= 0 || random.int(2) === 0;
+      for (let count = 1 + random.int(2); count > 0; count--) {
+        const timestamp = hasTimestamps ? this.#clock.nowMs() - random.int(50) : -1;
+        appendRecord(builder, timestamp, newRecord('p', 0, this.#recordCount++, random));
+      }
       const producer = { producerId, producerEpoch, baseSequence: lastSequence + 1, isTransactional: producerId > 1 };
       log.appendAsLeader(builder.finish(producerId < 0 ? {} : producer), this.#leaderEpoch);
     }
+  }
+
+  // After a truncation or a restart, a log knows only a producer's last batch for certain, as in Kafka.
+  #retry(): void {
+    const log = this.#log;
+    const from = log.logEndOffset;
+    for (let left = 1 + this.#random.int(2); left > 0; left--) this.#append([IDEMPOTENT_PRODUCER]);
+    const [offset, bytes] = pick(this.#random, [...batchesOf(log, from, log.logEndOffset)]) ?? [];
+    if (bytes === undefined) return;
+    const request = Buffer.from(bytes).fill(0, 0, batch.BATCH_LENGTH_AT);
+    const { isDuplicate, baseOffset } = log.appendAsLeader(request, this.#leaderEpoch);
+    if (!isDuplicate || baseOffset !== offset) throw new Error(`a retry of the batch at ${offset} is at ${baseOffset}`);
   }
 
   #uncommitted(): [offset: number, bytes: Buffer][] {

@@ -25,7 +25,7 @@ const DEFAULT_SEEDS = 100;
 const PROGRESS_MS = 10_000;
 const MAX_SHOWN = 10;
 /** One in this many seeds also runs the scenario of the schema registry. */
-const SEEDS_A_REGISTRY = 13;
+const SEEDS_A_REGISTRY = 7;
 
 function option(name: string): string | undefined {
   const at = process.argv.indexOf(`--${name}`);

@@ -7,12 +7,14 @@
  */
 import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
 import { LoneRestarts } from './checks/lone-restart.ts';
+import { checkLostControllers } from './checks/lost-controllers.ts';
 import { MetadataOracle } from './checks/metadata-oracle.ts';
 import { PartitionOracle } from './checks/oracle.ts';
 import { type RecoveryCheck, recoveryCheckOf } from './checks/recovery.ts';
 import type { ActorContext } from './clients/actors.ts';
 import { Administrator } from './clients/administrator.ts';
 import { Workload } from './clients/workload.ts';
+import { startZombie } from './clients/zombie.ts';
 import type { Coverage } from './coverage.ts';
 import { FalseSignals } from './false-signals.ts';
 import { Faults, newestPartitions } from './faults.ts';
@@ -139,8 +141,11 @@ class Scenario {
     await this.#startClients();
     await this.#chaos();
     await this.#settle();
-    await this.#loneRestarts.run({ ...this.#plan.cluster, trace: this.#options.trace });
-    return this.#coverage();
+    const coverage = this.#coverage();
+    const options = { ...this.#plan.cluster, trace: this.#options.trace };
+    await this.#loneRestarts.run(options);
+    await checkLostControllers(this.#cluster, options);
+    return coverage;
   }
 
   async #startClients(): Promise<void> {
@@ -172,6 +177,7 @@ class Scenario {
     );
     if (isBare) return;
     this.#workload.startMembers();
+    if (this.#cluster.random.int(3) === 0) startZombie(this.#cluster, TOPIC);
     if (this.#cluster.random.int(3) === 0) this.#administrator.createAnother();
     // Coordinators need a while to create their topics. Most faults should meet them at work.
     if (this.#loads.length > 0) await this.#time.runFor(this.#cluster.random.int(2500));

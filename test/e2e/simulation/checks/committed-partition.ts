@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { attempt } from '../../../../src/common/base/errors.ts';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import * as batch from '../../../../src/common/records/record-batch.ts';
@@ -36,6 +37,12 @@ export interface DamagedRecords {
   readonly nextOffset: number;
   /** The oracle does not read the log before this simulated time: the broker, often its cleaner, must find the damage. */
   readonly secretUntilMs: number;
+}
+
+/** Damage stays with a log that moves to another data directory of its broker. */
+export function isDamageOf(damage: DamagedRecords | undefined, log: PartitionLog): damage is DamagedRecords {
+  const brokerOf = (directory: string): string => dirname(directory).replace(/-[a-z]+$/, '');
+  return damage !== undefined && brokerOf(damage.directory) === brokerOf(log.directory);
 }
 
 /** The committed records of a partition. They must stay as they are. */
@@ -273,11 +280,11 @@ export class CommittedPartition {
 
   #damageOf(log: PartitionLog): DamagedRecords | undefined {
     const deleted = this.#deletedDamage;
-    if (this.damage === undefined && deleted?.directory === log.directory && log.logStartOffset < deleted.nextOffset) {
+    if (this.damage === undefined && isDamageOf(deleted, log) && log.logStartOffset < deleted.nextOffset) {
       this.damage = deleted;
       this.#deletedDamage = undefined;
     }
-    return this.damage?.directory === log.directory ? this.damage : undefined;
+    return isDamageOf(this.damage, log) ? this.damage : undefined;
   }
 
   /**

@@ -13,6 +13,7 @@ import { type FlippedBatches, flipBitOf } from '../flipped-bit.ts';
 import { pick } from '../plan.ts';
 import type { SimulatedClock } from '../simulated-clock.ts';
 import { describe } from '../simulated-cluster.ts';
+import type { SimulatedFileSystem } from '../simulated-file-system.ts';
 import type { HeldRecords } from './committed-partition.ts';
 import { type KeptLog, keptLogProblem } from './durability.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
@@ -62,15 +63,17 @@ export class DiskCopy {
 
   /** Throws an Error at a violation. */
   run(): void {
-    const { random, broker, isBetweenOperations } = this.#options;
+    const { random, broker, expected, isBetweenOperations } = this.#options;
     const startCount = 2 + random.int(2);
     const damagedStart = random.int(4) === 0 ? -1 : Math.max(random.int(startCount), Number(!isBetweenOperations));
     for (let i = 0; i < startCount; i++) {
       if (i === damagedStart) this.#damage(i === 0);
       else if (random.int(2) === 0) this.#restore();
+      // A kill during the start that finds a missing segment may hide that loss (docs/reference/storage-damage.md).
+      if (random.int(3) === 0 && !expected.some(({ lost }) => lost !== undefined)) this.#interruptStart();
       const manager = this.#open();
-      this.#checkLogs(manager, (log, expected) => log && this.#repair(manager, log, expected));
-      this.#checkLogs(manager, (log, expected) => this.#problemAfterStart(manager, log, expected));
+      this.#checkLogs(manager, (log, each) => log && this.#repair(manager, log, each));
+      this.#checkLogs(manager, (log, each) => this.#problemAfterStart(manager, log, each));
       // With an invented high watermark, uncommitted records would replace committed ones.
       const mayCompact = !this.#history.includes('wrong replication-offset-checkpoint');
       if (random.int(3) === 0 && mayCompact) this.#compact(manager);
@@ -156,6 +159,22 @@ export class DiskCopy {
     };
     expected.flipped = flipBitOf(log, broker.disk, random);
     return expected.flipped && `a flipped bit at offset ${expected.flipped.firstOffset} of ${expected.directory}`;
+  }
+
+  #interruptStart(): void {
+    const { broker, clock, random } = this.#options;
+    const { disk } = broker;
+    let interrupted: SimulatedFileSystem | undefined;
+    let stepCount = 0;
+    // Each step of the start is equally likely to be the last.
+    disk.onStep = () => {
+      if (random.int(++stepCount) === 0) interrupted = disk.copy(clock, random, false);
+    };
+    this.#open().abandon();
+    disk.onStep = undefined;
+    disk.kill();
+    disk.restore(interrupted ?? disk);
+    this.#history.push('an interrupted start');
   }
 
   // A broker opens its logs before it has the metadata with their configs.
@@ -246,8 +265,13 @@ export class DiskCopy {
     }
     const problem = keptLogProblem(expected, log, new Map());
     if (problem !== undefined || log === undefined) return problem;
-    const { isPowerFailure, random } = this.#options;
-    const damage = log.corruptions.find(({ mayBeCompacted }) => !mayBeCompacted);
+    const { isPowerFailure, random, broker } = this.#options;
+    // A truncated batch that a backup brings back is reported as bytes without records (docs/reference/storage-damage.md).
+    const hasTruncatedBatches = broker.hasDiverged && this.#history.some((step) => step.includes('backup'));
+    const damage = log.corruptions.find(
+      ({ mayBeCompacted, firstOffset, nextOffset }) =>
+        !mayBeCompacted && !(hasTruncatedBatches && firstOffset === nextOffset),
+    );
     const mayHaveGaps =
       isPowerFailure || (committed.isCompacted && this.#history.some((step) => HIDES_COMPACTION.test(step)));
     if (damage !== undefined && !mayHaveGaps) return `finds ${JSON.stringify(damage)}, although no record is lost`;

@@ -1,4 +1,8 @@
+import { dirname } from 'node:path';
 import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
+import { LOG_SUFFIX, offsetFileName } from '../../../../src/server/log/segments/log-files.ts';
+import { CLEAN_SHUTDOWN } from '../file-damage.ts';
+import type { SimulatedFileSystem } from '../simulated-file-system.ts';
 import type { CommittedPartition, HeldRecords } from './committed-partition.ts';
 
 /** The committed records that a replica has on its disk. End offsets are exclusive. */
@@ -29,4 +33,20 @@ export function keptLogProblem(kept: KeptLog, log: PartitionLog | undefined, hel
   if (log.logEndOffset < end && !committed.mayEndBefore(log, end)) return `ends at ${log.logEndOffset}${had}`;
   const problem = committed.difference(log, start, Math.min(end, log.logEndOffset), held);
   return problem && problem + had;
+}
+
+/** Describes a claim of an open log that the worst power failure would make false. */
+export function durabilityProblem(log: PartitionLog, disk: SimulatedFileSystem): string | undefined {
+  if (disk.durableFiles(dirname(log.directory)).has(CLEAN_SHUTDOWN)) return `is open beside a ${CLEAN_SHUTDOWN}`;
+  // A deletion of records raises the recovery point without a sync.
+  if (log.recoveryPoint <= log.logStartOffset) return undefined;
+  // The name may have the suffix of an unfinished compaction.
+  const names = [...disk.durableFiles(log.directory).keys()];
+  const unsynced = log.segmentBaseOffsets.find(
+    (offset) =>
+      offset < log.recoveryPoint && !names.some((name) => name.startsWith(offsetFileName(offset, LOG_SUFFIX))),
+  );
+  return unsynced === undefined
+    ? undefined
+    : `has the recovery point ${log.recoveryPoint}, but the name of its segment ${unsynced} is not synced`;
 }

@@ -11,6 +11,8 @@ import type { PartitionOracle } from './oracle.ts';
 interface WatchedRaft {
   highWatermark: number;
   votedEpoch: number;
+  /** The end of the log when the node last was no leader. */
+  inheritedEnd: number;
   voterIds: readonly number[];
   /**
    * The end of the newest snapshot. The one at the start is not checked: the node may have died in the moment in which it
@@ -73,8 +75,14 @@ export class MetadataOracle {
         `${host} has a snapshot up to ${snapshotEnd}, but only ${this.#committedEnd} records were committed`,
       );
     }
-    if (!raft.isLeader) return;
+    if (!raft.isLeader) {
+      watched.inheritedEnd = raft.logEndOffset;
+      return;
+    }
     const { epoch } = raft.leaderAndEpoch;
+    // A majority does not make records of earlier epochs safe (Raft, 5.4.2).
+    if ((raft.highWatermark ?? Infinity) <= watched.inheritedEnd)
+      throw new Error(`${host} commits the metadata before ${highWatermark} without a record of its epoch ${epoch}`);
     const known = this.#leaderOfEpoch.get(epoch);
     if (known === undefined) {
       this.#leaderOfEpoch.set(epoch, id);
@@ -117,6 +125,7 @@ export class MetadataOracle {
   #watch(node: SimulatedNode, { raft, loader }: NonNullable<SimulatedNode['server']>['internals']): WatchedRaft {
     const watched = {
       highWatermark: -1,
+      inheritedEnd: 0,
       voterIds: [],
       votedEpoch: raft.leaderAndEpoch.epoch,
       snapshotEnd: raft.latestSnapshotId?.offset ?? 0,

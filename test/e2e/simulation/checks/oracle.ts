@@ -4,8 +4,14 @@ import type { Partition } from '../../../../src/server/broker/partitions/partiti
 import { originOf, textAt } from '../clients/simulated-record.ts';
 import type { ClusterObserver, SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 import { TransactionLedger } from '../transactions/ledger.ts';
-import { batchesOf, CommittedPartition, type DamagedRecords, type HeldRecords } from './committed-partition.ts';
-import { afterPowerFailure, type KeptLog, keptLogProblem } from './durability.ts';
+import {
+  batchesOf,
+  CommittedPartition,
+  type DamagedRecords,
+  type HeldRecords,
+  isDamageOf,
+} from './committed-partition.ts';
+import { afterPowerFailure, durabilityProblem, type KeptLog, keptLogProblem } from './durability.ts';
 import { Promptness } from './promptness.ts';
 import { RetentionCheck } from './retention.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
@@ -234,6 +240,7 @@ export class PartitionOracle implements ClusterObserver {
     if (!this.#checksSideFiles || !committed.isWhole(log) || node.lastFailedLife === node.life) return;
     const problem =
       sideFileProblem(log, committed, this.#random) ??
+      durabilityProblem(log, node.disk) ??
       (node.hasWrittenAll ? cleanerCheckpointProblem(log, committed) : undefined);
     if (problem !== undefined) throw new Error(`${log.topicPartition} on ${node.host} ${problem}`);
   }
@@ -528,9 +535,10 @@ export class PartitionOracle implements ClusterObserver {
     for (const node of this.#cluster.nodes) {
       for (const partition of node.server?.internals.replicaManager.partitions() ?? []) {
         const { endOffset, damage, hasOpenTransaction } = this.committed(partition.topicId, partition.partition);
-        const { logEndOffset, highWatermark, directory } = partition.log;
+        const { logEndOffset, highWatermark } = partition.log;
         if (hasOpenTransaction || partition.log.lastStableOffset !== endOffset) return false;
-        if (highWatermark !== endOffset || logEndOffset !== endOffset || damage?.directory === directory) return false;
+        if (highWatermark !== endOffset || logEndOffset !== endOffset || isDamageOf(damage, partition.log))
+          return false;
       }
     }
     return true;

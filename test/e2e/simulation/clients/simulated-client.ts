@@ -53,8 +53,10 @@ export class SimulatedClient {
   #isRefreshing = false;
   /** The node that left the last request for metadata unanswered. Like a real client, this one then asks another. */
   #silentNodeId: number | undefined;
+  readonly #port: number;
 
-  constructor(cluster: SimulatedCluster, name: string) {
+  constructor(cluster: SimulatedCluster, name: string, port = BROKER_PORT) {
+    this.#port = port;
     this.cluster = cluster;
     this.name = name;
     this.clock = new ProcessClock(cluster.clock, (error) => cluster.fail(`client ${name}`, error));
@@ -128,7 +130,7 @@ export class SimulatedClient {
     if (known !== undefined && !known.isClosed) return known;
     const connection = new PeerConnection({
       host: `n${nodeId}`,
-      port: BROKER_PORT,
+      port: this.#port,
       clientId: this.name,
       connector: this.cluster.internet.connectorOf({ host: this.host, clock: this.clock }),
       clock: this.clock,
