@@ -548,4 +548,10 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: 'if (!core.logMatch.checkEpoch(source, response)) return false;',
     to: 'core.logMatch.checkEpoch(source, response);',
   },
+  {
+    name: 'a start that completes a swap renames an index before its records',
+    file: LOG_LOADER,
+    from: 'new Set([...logSwaps, ...swaps])',
+    to: 'swaps',
+  },
 ];

@@ -193,6 +193,26 @@ test('a kill while lost leader epochs are rebuilt leaves the earlier records the
   }
 });
 
+test('a kill while a start completes a swap keeps the indexes of the compacted segment', () => {
+  const broker = new Broker(COMPACT);
+  const { disk, clock } = broker;
+  broker.add('a=1 a=2 b=1');
+  broker.compact();
+  broker.manager.close(1);
+  for (const suffix of ['.log', '.index', '.timeindex']) disk.rename(pathOf(0, suffix), pathOf(0, `${suffix}.swap`));
+  const copies: SimulatedFileSystem[] = [];
+  disk.onStep = () => void copies.push(disk.copy(clock, seededRandom(1), false));
+  broker.start();
+  disk.onStep = undefined;
+  expect(copies.length).toBeGreaterThan(2);
+  for (const copy of copies) {
+    broker.kill();
+    disk.restore(copy);
+    broker.start();
+    expect([contentsOf(broker.log), broker.manager.corruptionRegistry.all]).toEqual([['1:2', '2:1'], []]);
+  }
+});
+
 describe('a refreshed backup', () => {
   test.each(['a stop', 'a kill'])('keeps the records that replaced a truncated segment, after %s', (end) => {
     const broker = new Broker();

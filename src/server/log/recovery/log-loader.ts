@@ -214,7 +214,8 @@ export class LogLoader {
   #finishSwaps(swaps: readonly string[]): void {
     const { fileSystem } = this.#environment;
     const { directory } = this.#options;
-    for (const name of swaps.filter((swap) => swap.endsWith(LOG_SUFFIX + SWAP_SUFFIX))) {
+    const logSwaps = swaps.filter((swap) => swap.endsWith(LOG_SUFFIX + SWAP_SUFFIX));
+    for (const name of logSwaps) {
       const start = offsetOfFileName(name);
       if (start === undefined) continue;
       rareBranch('a start completes an interrupted swap');
@@ -226,7 +227,8 @@ export class LogLoader {
         }
       }
     }
-    for (const name of swaps) {
+    // The records come first. Beside their swap file, the next start would take a renamed index for the former one.
+    for (const name of new Set([...logSwaps, ...swaps])) {
       fileSystem.rename(`${directory}/${name}`, `${directory}/${name.slice(0, -SWAP_SUFFIX.length)}`);
     }
   }
