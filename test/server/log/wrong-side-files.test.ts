@@ -272,6 +272,44 @@ describe('a refreshed backup', () => {
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:2', `4:${long}`, '5:1'], []]);
   });
 
+  test('reports no damage in a merged segment whose last batch has got a delete horizon', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    const builder = new BatchBuilder();
+    builder.append(broker.clock.nowMs(), Buffer.from('b'), null);
+    broker.log.appendAsLeader(builder.finish(), 0);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    broker.add('d=1');
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 3]);
+    const contents = contentsOf(broker.log);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+  });
+
+  test('reports no damage in a merged segment whose last batch is empty', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    broker.add('b=2', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0 });
+    broker.log.roll();
+    const refresh = broker.backUp();
+    broker.add(`b=${'x'.repeat(300)}`);
+    broker.log.roll();
+    broker.log.updateConfig({ ...broker.log.config, segmentBytes: 400 });
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 3, 4]);
+    const contents = contentsOf(broker.log);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+  });
+
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });

@@ -55,7 +55,7 @@ export function findMergedSegments(
   return [...merged];
 }
 
-/** True when a segment's last batch is `copy`, or what compaction has left of it. */
+/** True when a segment's last batch is `copy`, or what compaction has made of it. */
 function isSameBatch(segment: LogSegment, last: LastHeader, { buffer, at, sizeBytes }: SegmentScanner): boolean {
   if (batch.storedCrc(buffer, at) === last.crc) return true;
   const recordsOf = (bytes: Buffer): string[] => {
@@ -69,7 +69,10 @@ function isSameBatch(segment: LogSegment, last: LastHeader, { buffer, at, sizeBy
   const bytes = Buffer.alloc(last.sizeBytes);
   segment.file.handle().read(bytes, 0, bytes.length, last.position);
   const left = recordsOf(bytes);
-  return left.length > 0 && left.length < all.size && left.every((record) => all.has(record));
+  const keptFields = [batch.baseOffset, batch.producerId, batch.baseSequence, batch.maxTimestamp];
+  if (left.length === 0) return keptFields.every((field) => field(bytes, 0) === field(buffer, at));
+  const isRewritten = left.length < all.size || batch.deleteHorizonMs(bytes, 0) !== undefined;
+  return isRewritten && left.every((record) => all.has(record));
 }
 
 /**
