@@ -56,10 +56,20 @@ function isOfReplacedSegment({ disk, backup }: StoppedBroker, path: string): boo
   );
 }
 
-/** Makes all side files of one kind wrong. */
-export function spoilSideFiles(broker: StoppedBroker, random: Random): string {
+/** The records do not show where a log starts. These two files confirm each other, so one of them must be right. */
+const LOG_START = /log-start-offset|leader-epoch/;
+/** Only the leader epochs show which segments of a refreshed backup a truncation has replaced. */
+const NEEDS_EPOCHS = /backup/;
+
+function maySpoil(name: string, earlier: string): boolean {
+  if (name.includes('leader-epoch') && NEEDS_EPOCHS.test(earlier)) return false;
+  return !LOG_START.test(name) || !LOG_START.test(earlier);
+}
+
+/** Makes all side files of one kind wrong. `earlier` describes the damage that the disk has already. */
+export function spoilSideFiles(broker: StoppedBroker, random: Random, earlier = ''): string {
   const { disk, dataDirectories, backup } = broker;
-  const kind = pick(random, [CLEAN_SHUTDOWN, ...SIDE_FILES]);
+  const kind = pick(random, [CLEAN_SHUTDOWN, ...SIDE_FILES.filter((name) => maySpoil(name, earlier))]);
   if (kind === CLEAN_SHUTDOWN) {
     markClean(broker);
     return `a stale ${kind}`;

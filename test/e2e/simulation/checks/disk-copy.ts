@@ -15,7 +15,7 @@ import type { SimulatedClock } from '../simulated-clock.ts';
 import { describe } from '../simulated-cluster.ts';
 import type { SimulatedFileSystem } from '../simulated-file-system.ts';
 import type { HeldRecords } from './committed-partition.ts';
-import { type KeptLog, keptLogProblem } from './durability.ts';
+import { type KeptLog, keptLogProblem, recoveryPointProblem } from './durability.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
 
 const CLEANER_BACKOFF_MS = 1000;
@@ -28,6 +28,8 @@ export interface Expected extends KeptLog {
   config: LogConfig;
   /** A segment that was removed. The log must report that, until `restore` has put it back. */
   lost?: { readonly offset: number; restore: (() => void) | undefined } | undefined;
+  /** The base offset of a lost segment that is back. */
+  restoredOffset?: number;
   flipped?: FlippedBatches | undefined;
 }
 
@@ -72,6 +74,8 @@ export class DiskCopy {
       // A kill during the start that finds a missing segment may hide that loss (docs/reference/storage-damage.md).
       if (random.int(3) === 0 && !expected.some(({ lost }) => lost !== undefined)) this.#interruptStart();
       const manager = this.#open();
+      this.#options.clock.runFor(1);
+      this.#checkLogs(manager, (log) => log && recoveryPointProblem(log, broker.disk));
       this.#checkLogs(manager, (log, each) => log && this.#repair(manager, log, each));
       this.#checkLogs(manager, (log, each) => this.#problemAfterStart(manager, log, each));
       // With an invented high watermark, uncommitted records would replace committed ones.
@@ -92,7 +96,8 @@ export class DiskCopy {
       random,
       expected.filter((each) => !this.#torn.has(each) && broker.disk.exists(each.directory)),
     );
-    const spoil = (): string => spoilSideFiles(hasBackup ? broker : { ...broker, backup: broker.disk }, random);
+    const stopped = hasBackup ? broker : { ...broker, backup: broker.disk };
+    const spoil = (): string => spoilSideFiles(stopped, random);
     const kinds = [
       () => victim && this.#loseSegment(victim),
       () => victim && this.#flipBit(victim),
@@ -100,10 +105,13 @@ export class DiskCopy {
       spoil,
       spoil,
     ];
-    const damage = pick(random, kinds)?.() || spoil();
+    const damage = [pick(random, kinds)?.() || spoil()];
+    // Only a side file shows the loss of a segment, so that one must be right.
+    if (random.int(2) === 0 && victim?.lost === undefined && victim?.flipped === undefined)
+      damage.push(spoilSideFiles(stopped, random, damage[0]));
     this.#isIntact = false;
-    this.#history.push(damage);
-    for (const each of HIDES_COMPACTION.test(damage) ? expected : [])
+    this.#history.push(...damage);
+    for (const each of HIDES_COMPACTION.test(damage.join()) ? expected : [])
       if (each.committed.isCompacted) each.config = { ...each.config, cleanupPolicy: ['compact'] };
   }
 
@@ -142,6 +150,7 @@ export class DiskCopy {
     for (const expected of this.#options.expected) {
       if (expected.lost?.restore === undefined) continue;
       expected.lost.restore();
+      expected.restoredOffset = expected.lost.offset;
       expected.lost = undefined;
       this.#history.push('its return');
     }
@@ -268,9 +277,11 @@ export class DiskCopy {
     const { isPowerFailure, random, broker } = this.#options;
     // A truncated batch that a backup brings back is reported as bytes without records (docs/reference/storage-damage.md).
     const hasTruncatedBatches = broker.hasDiverged && this.#history.some((step) => step.includes('backup'));
+    // So is a gap that compaction left before a restored segment, as it was a part of the lost range.
+    const restoredOffset = committed.isCompacted ? expected.restoredOffset : undefined;
     const damage = log.corruptions.find(
       ({ mayBeCompacted, firstOffset, nextOffset }) =>
-        !mayBeCompacted && !(hasTruncatedBatches && firstOffset === nextOffset),
+        !mayBeCompacted && nextOffset !== restoredOffset && !(hasTruncatedBatches && firstOffset === nextOffset),
     );
     const mayHaveGaps =
       isPowerFailure || (committed.isCompacted && this.#history.some((step) => HIDES_COMPACTION.test(step)));

@@ -1,4 +1,9 @@
 import { dirname } from 'node:path';
+import { silentLogger } from '../../../../src/common/base/logger.ts';
+import {
+  RECOVERY_POINT_CHECKPOINT,
+  readOffsetCheckpoint,
+} from '../../../../src/server/log/directories/checkpoint-files.ts';
 import type { PartitionLog } from '../../../../src/server/log/partition-log.ts';
 import { LOG_SUFFIX, offsetFileName } from '../../../../src/server/log/segments/log-files.ts';
 import { CLEAN_SHUTDOWN } from '../file-damage.ts';
@@ -49,4 +54,13 @@ export function durabilityProblem(log: PartitionLog, disk: SimulatedFileSystem):
   return unsynced === undefined
     ? undefined
     : `has the recovery point ${log.recoveryPoint}, but the name of its segment ${unsynced} is not synced`;
+}
+
+/** A recovery would trust the next records at offsets below the stored recovery point, although they are not synced. */
+export function recoveryPointProblem(log: PartitionLog, disk: SimulatedFileSystem): string | undefined {
+  const path = `${dirname(log.directory)}/${RECOVERY_POINT_CHECKPOINT}`;
+  const stored = readOffsetCheckpoint(disk, path, silentLogger).get(log.topicPartition) ?? 0;
+  return stored > log.logEndOffset
+    ? `ends at ${log.logEndOffset}, but its stored recovery point is ${stored}`
+    : undefined;
 }
