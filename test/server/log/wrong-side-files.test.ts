@@ -310,6 +310,20 @@ describe('a refreshed backup', () => {
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
   });
 
+  test('reads a merged segment past an empty one that is back', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    broker.add('b=2 c=1 c=2');
+    broker.compact();
+    broker.add('d=1');
+    broker.manager.close(1);
+    for (const suffix of ['.log', '.index', '.timeindex']) broker.disk.writeFileAtomically(pathOf(2, suffix), '');
+    broker.start();
+    const { log } = broker;
+    expect([contentsOf(log, 2), log.corruptions]).toEqual([['2:2', '4:2', '5:1'], []]);
+  });
+
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });

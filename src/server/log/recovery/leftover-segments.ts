@@ -35,7 +35,8 @@ export function findMergedSegments(
     const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset, 'full'));
     const isCopied = copy !== undefined && attempt(() => isSameBatch(segment, last, copy)) === true;
-    if (!isIndexed && !isCopied && last.expectedOffset !== last.firstOffset) continue;
+    const hidesNoRecords = covered.every((other) => other.sizeBytes === 0 && other.nextSegment !== undefined);
+    if (!isIndexed && !isCopied && !hidesNoRecords && last.expectedOffset !== last.firstOffset) continue;
     // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work, unless another leader
     // has written that offset: a follower copies gaps, and its truncation may have been undone.
     const isSameWrite = copy !== undefined && batch.partitionLeaderEpoch(copy.buffer, copy.at) === last.leaderEpoch;
