@@ -3,6 +3,8 @@ import type { Random } from '../../../src/common/base/random.ts';
 
 /** As small as the simulated segments, but a checkpoint of one line fits into it. */
 const PAGE_BYTES = 64;
+/** A disk loses whole sectors. A shorter hole could fall within the leader epoch of a batch, which no CRC covers. */
+const MIN_HOLE_BYTES = 8;
 
 /**
  * A file with its current content and the content that is on the disk. The file is sparse: after `content` there are zeros
@@ -166,7 +168,8 @@ export class SimulatedFile {
     // The disk may have the new length of the file, but zeros instead of its new bytes.
     const zerosFrom = from + random.int(extra + 1);
     // Pages are written in any order, so other new bytes may follow the zeros.
-    const zerosTo = [zerosFrom, kept.length, zerosFrom + random.int(kept.length - zerosFrom + 1)][random.int(3)];
+    const holeEnd = Math.min(kept.length, zerosFrom + MIN_HOLE_BYTES + random.int(kept.length - zerosFrom + 1));
+    const zerosTo = [zerosFrom, kept.length, holeEnd][random.int(3)];
     kept.fill(0, zerosFrom, zerosTo === zerosFrom || kept.length > PAGE_BYTES ? zerosTo : kept.length);
     return kept;
   }
