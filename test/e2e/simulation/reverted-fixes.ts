@@ -515,8 +515,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'an empty time index is valid before records without timestamps',
     file: `${LOG}/recovery/index-check.ts`,
-    from: 'count === 0 ? segment.baseOffset : ',
-    to: '',
+    from: 'count > 0 && segment.sizeBytes - scanner.position > MAX_CHECKED_BYTES',
+    to: 'true',
   },
   {
     name: 'a replica that was never compacted itself takes a compacted range',

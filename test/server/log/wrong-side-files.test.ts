@@ -795,3 +795,57 @@ describe('truncated records that are back', () => {
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2', '2:3'], []]);
   });
 });
+
+test('a kill while a start undoes a swap keeps the former indexes', () => {
+  const broker = new Broker({ ...COMPACT, indexIntervalBytes: 1 });
+  const { disk, clock } = broker;
+  broker.add('a=1 a=2 b=1');
+  broker.log.roll();
+  broker.manager.close(1);
+  const index = disk.readFile(pathOf(0, '.index'));
+  for (const suffix of ['.index.swap', '.log.cleaned']) disk.writeFileAtomically(pathOf(0, suffix), '');
+  const copies: SimulatedFileSystem[] = [];
+  disk.onStep = () => void copies.push(disk.copy(clock, seededRandom(1), false));
+  broker.start();
+  disk.onStep = undefined;
+  expect(copies.length).toBeGreaterThan(1);
+  for (const copy of copies) {
+    broker.kill();
+    disk.restore(copy);
+    broker.start();
+    expect(disk.readFile(pathOf(0, '.index'))).toEqual(index);
+  }
+});
+
+test('an outdated time index is rebuilt although the last record is not the newest', () => {
+  const broker = new Broker({ indexIntervalBytes: 1 });
+  for (const timestamp of [10, 20, 15, 5]) {
+    const builder = new BatchBuilder();
+    builder.append(timestamp, null, null);
+    broker.log.appendAsLeader(builder.finish(), 0);
+  }
+  broker.log.roll();
+  broker.manager.close(1);
+  const entry = Buffer.alloc(12);
+  entry.writeBigInt64BE(10n);
+  broker.disk.writeFileAtomically(pathOf(0, '.timeindex'), entry);
+  broker.start();
+  expect(broker.log.offsetForTimestamp(12)?.offset).toBe(1);
+});
+
+test('a repair keeps the evidence of an earlier compaction', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add('b=1');
+  broker.compact();
+  const bytes = Buffer.concat(broker.log.read(0, 1, 3, true).chunks);
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), BATCH_HEADER_SIZE, 0);
+  broker.start();
+  broker.log.updateConfig(DEFAULT_LOG_CONFIG);
+  expect(() => contentsOf(broker.log)).toThrow('damaged');
+  for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
+  expect([broker.log.corruptions, broker.log.cleanerCheckpoint]).toEqual([[], 3]);
+});

@@ -2,6 +2,9 @@ import * as batch from '../../../common/records/record-batch.ts';
 import { hasInconsistentHeader, hasValidCrc, readBatchHeader } from '../segments/batch-search.ts';
 import type { LogSegment, SegmentFiles } from '../segments/log-segment.ts';
 
+/** If more than this follows the last entry of a time index, only the last batches are compared with it. */
+const MAX_CHECKED_BYTES = 256 * 1024;
+
 /** True when the offset and time indexes exist and pass the sanity checks for a clean shutdown. */
 export function areIndexesWellFormed(segment: LogSegment, files: SegmentFiles): boolean {
   const { offsetIndex, timeIndex, baseOffset } = segment;
@@ -50,7 +53,9 @@ export function isTimeIndexValid(segment: LogSegment): boolean {
   if (segment.sizeBytes === 0 || (count > 0 && !timeIndex.entries.isPreexisting(count - 1))) return true;
   const { lastTimestamp, lastOffset } = timeIndex;
   if (count > 0 && !hasTimestampAt(segment, lastOffset, lastTimestamp)) return false;
-  const scanner = segment.seek(count === 0 ? segment.baseOffset : offsetIndex.lastOffset, 'headers');
+  let scanner = segment.seek(lastOffset, 'headers');
+  if (count > 0 && segment.sizeBytes - scanner.position > MAX_CHECKED_BYTES)
+    scanner = segment.seek(offsetIndex.lastOffset, 'headers');
   while (scanner.next()) if (batch.maxTimestamp(scanner.buffer, scanner.at) > lastTimestamp) return false;
   return true;
 }

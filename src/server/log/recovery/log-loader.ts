@@ -203,10 +203,11 @@ export class LogLoader {
     for (const name of names) if (name.endsWith('.tmp')) this.#remove(name);
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
     const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
-    for (const name of cleaned) this.#remove(name);
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX));
     const isValid = (name: string): boolean => (offsetOfFileName(name) ?? -1) < minCleaned;
     for (const name of swaps) if (!isValid(name)) this.#remove(name);
+    // These show that those swaps were incomplete, so they go last.
+    for (const name of cleaned) this.#remove(name);
     this.#finishSwaps(swaps.filter(isValid));
     return this.#listOwnFiles();
   }

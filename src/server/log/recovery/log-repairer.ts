@@ -111,8 +111,10 @@ export class LogRepairer {
       // A running compaction must stop: it may have copied the corruption already, and would bring it back.
       this.#core.generation++;
       this.#core.onRewrite?.(segment.baseOffset);
-      // The batches may contain the markers of transactions that began before them.
-      this.#core.markDirtyFrom(this.#core.hasTransactions ? this.#core.logStartOffset : corruption.firstOffset);
+      // The batches may contain the markers of transactions that began before them. Once compaction is turned off, the
+      // cleaner's checkpoint must stay, because it explains the gaps.
+      if (this.#core.config.cleanupPolicy.includes('compact'))
+        this.#core.markDirtyFrom(this.#core.hasTransactions ? this.#core.logStartOffset : corruption.firstOffset);
       // Compaction and repair never change the active segment.
       if (segment === this.#core.segments.active) this.#core.rollAt(this.#core.logEndOffset);
       const remainingCorruptOffset = endOffset < corruption.nextOffset ? endOffset : undefined;
