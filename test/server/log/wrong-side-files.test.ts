@@ -324,6 +324,24 @@ describe('a refreshed backup', () => {
     expect([contentsOf(log, 2), log.corruptions]).toEqual([['2:2', '4:2', '5:1'], []]);
   });
 
+  test('reports no loss for a deleted gap that begins in the compacted part', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    const refresh = broker.backUp();
+    broker.add('b=1');
+    broker.compact();
+    broker.add('c=1');
+    broker.log.roll();
+    broker.log.deleteRecordsBefore(3);
+    broker.add('d=1');
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    broker.log.updateConfig(DEFAULT_LOG_CONFIG);
+    broker.manager.detectMissingRanges(broker.log, () => true);
+    expect(broker.log.corruptions).toEqual([]);
+  });
+
   test('does not keep a transaction open whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });

@@ -77,20 +77,18 @@ function isSameBatch(segment: LogSegment, last: LastHeader, { buffer, at, sizeBy
 }
 
 /**
- * The segments before the last gap that ends at or below `formerStartOffset`. Retention or DeleteRecords left that gap. One after a
- * compacted segment proves nothing: earlier releases rebuilt lost leader epochs only from the recovery point on.
+ * The segments before the last gap that ends at or below `formerStartOffset`. Retention or DeleteRecords left that gap. One in the
+ * compacted part proves nothing: earlier releases rebuilt lost leader epochs only from the recovery point on.
  */
 export function findSegmentsBeforeDeletedGap(
   segments: readonly LogSegment[],
   formerStartOffset: number,
   cleanedOffset: number,
 ): LogSegment[] {
-  const last = segments.findLastIndex(
-    (segment) =>
-      segment.baseOffset >= cleanedOffset &&
-      (segment.nextSegment?.baseOffset ?? Infinity) <= formerStartOffset &&
-      endsInGap(segment),
-  );
+  const last = segments.findLastIndex((segment) => {
+    const gapEnd = segment.nextSegment?.baseOffset ?? Infinity;
+    return gapEnd > cleanedOffset && gapEnd <= formerStartOffset && endsInGap(segment);
+  });
   return segments.slice(0, last + 1);
 }
 
