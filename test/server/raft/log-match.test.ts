@@ -87,3 +87,10 @@ test('in a dynamic quorum, voters that the broker does not know may have elected
   expect(() => respond(true, [1, 2], 3)).not.toThrow();
   expect(() => respond(true, [1, 2], 2)).toThrow('does not match');
 });
+
+test("a majority that follows another leader in the broker's epoch proves a lost log", () => {
+  expect(() => respond(true, [1, 2], 5, 1)).toThrow('does not match');
+  expect(() => respond(true, [1, 1], 5, 1)).not.toThrow();
+  expect(() => respond(true, [1, 2], 5, 3)).not.toThrow();
+  expect(() => respond(true, [1, 2], 6, 1)).not.toThrow();
+});

@@ -19,7 +19,7 @@ export function logMismatchError(directory: string): KafkaError {
  * The methods throw {@link logMismatchError}.
  */
 export class LogMatchCheck {
-  readonly #core: Pick<RaftCore, 'log' | 'controlState' | 'options'>;
+  readonly #core: Pick<RaftCore, 'log' | 'controlState' | 'options' | 'state'>;
   /** The latest epoch that is known to have had a leader. A majority of the voters has reached it. */
   readonly #lastEpochWithLeader: number;
   readonly #votersBehind = new Set<number>();
@@ -43,12 +43,15 @@ export class LogMatchCheck {
     return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
   }
 
-  /** Called for every Fetch response. Returns false when its sender lacks an epoch of this log, so that another voter must be asked. */
+  /** Called for every Fetch response. Returns false when its sender lacks an epoch of this log or its leader, so that another voter must be asked. */
   checkEpoch({ host, port }: RaftDestination, response: FetchResponse): boolean {
     const partition = response.responses[0]?.partitions[0];
-    if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return true;
+    if (!this.#isPending || partition === undefined) return true;
     const { leaderId, leaderEpoch } = partition.currentLeader;
-    if (leaderId < 0 || leaderEpoch >= this.#lastEpochWithLeader) return true;
+    const { state } = this.#core;
+    const isBehind = partition.errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH && leaderEpoch < this.#lastEpochWithLeader;
+    const hasOtherLeader = leaderEpoch === state.epoch && leaderId !== (state.leaderId ?? leaderId);
+    if (leaderId < 0 || !(isBehind || hasOtherLeader)) return true;
     const { voters } = this.#core.controlState;
     const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
     if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
@@ -60,8 +63,10 @@ export class LogMatchCheck {
    * node that has been running ignores the request instead.
    */
   checkTruncation(offset: number, highWatermark: number): void {
-    if ((this.#isPending || offset >= highWatermark) && offset < (this.#core.log.snapshots.latest?.offset ?? 0))
-      this.#fail();
+    const { log, state } = this.#core;
+    if ((this.#isPending || offset >= highWatermark) && offset < (log.snapshots.latest?.offset ?? 0)) this.#fail();
+    // A leader has all records of its own epoch, unless that epoch is used a second time.
+    if (this.#isPending && log.lastEpoch === state.epoch) this.#fail();
   }
 
   /**
