@@ -5,7 +5,7 @@ import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../../src/common/configs/
 import { BatchBuilder, type BatchOptions } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
 import { BATCH_HEADER_SIZE, batchesIn } from '../../../src/common/records/record-batch.ts';
-import { dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
+import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { LogManager } from '../../../src/server/log/log-manager.ts';
 import type { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { MAX_TIMESTAMP } from '../../../src/server/log/partition-log-types.ts';
@@ -866,4 +866,34 @@ test('a repair keeps the evidence of an earlier compaction', () => {
   expect(() => contentsOf(broker.log)).toThrow('damaged');
   for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
   expect([broker.log.corruptions, broker.log.cleanerCheckpoint]).toEqual([[], 3]);
+});
+
+test('an index with a part of one entry is reported only once', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically(pathOf(0, '.index'), Buffer.alloc(3));
+  broker.start();
+  expect(broker.disk.fileSizeBytes(pathOf(0, '.index'))).toBe(0);
+});
+
+test('a power failure does not undo the repair of a segment that was just compacted', () => {
+  const broker = new Broker(COMPACT);
+  const { disk, clock } = broker;
+  broker.add('a=1 b=1 c=1');
+  const bytes = Buffer.concat(broker.log.read(1, 1, 3, true).chunks);
+  broker.log.roll();
+  broker.manager.close(1);
+  disk.flipBit(pathOf(0), bytes.length + BATCH_HEADER_SIZE, 0);
+  broker.start();
+  const cleanable = broker.log.cleanable();
+  Array.from(compact(cleanable, dirtyRange(cleanable, undefined, clock.nowMs()), 1 << 20));
+  for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
+  for (const copy of [1, 2, 3, 4, 5, 6, 7, 8].map((seed) => disk.copy(clock, seededRandom(seed), true))) {
+    broker.kill();
+    disk.restore(copy);
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:1', '2:1']);
+  }
 });

@@ -124,6 +124,8 @@ export class LogRepairer {
         rareBranch('a repair writes in place');
         if (isAtEnd && remainingCorruptOffset !== undefined) markTailMissing(segment, remainingCorruptOffset);
       } else this.#rewrite(segment, range, batches, remainingCorruptOffset);
+      // A power failure must not bring the corruption back, not even with a segment that a compaction has just replaced.
+      this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
       this.#restoreState(segment, batches);
     });
     this.#core.reader.reset();
@@ -176,8 +178,6 @@ export class LogRepairer {
       repaired.sync(true);
       segments.replace([segment], repaired, config.fileDeleteDelayMs);
       this.#core.flusher.markDirectoryDirty();
-      // A power failure must not bring the corruption back: the other replicas count on this one again.
-      environment.fileSystem.syncDirectory(directory);
     } finally {
       discardUnusedSegment(environment, repaired);
     }

@@ -22,6 +22,8 @@ class EntryFile {
   /** The number of entries that were already on the disk. They may be wrong. */
   #preexistingCount: number;
   #isPreallocated = false;
+  /** True when the file ends within an entry, as after a power failure. */
+  #isTorn: boolean;
   #pending: Buffer = EMPTY_BUFFER;
   #block: Buffer = EMPTY_BUFFER;
   #blockStart = 0;
@@ -33,6 +35,7 @@ class EntryFile {
     this.#count = Math.floor(sizeBytes / entryBytes);
     this.#writtenCount = this.#count;
     this.#preexistingCount = this.#count;
+    this.#isTorn = sizeBytes % entryBytes !== 0;
   }
 
   /** True when an entry was already on the disk, and not made by this process. */
@@ -136,13 +139,14 @@ class EntryFile {
   #trim(count: number): void {
     this.file.handle().truncate(count * this.entryBytes);
     this.#isPreallocated = false;
+    this.#isTorn = false;
   }
 
   /** Truncates the index to its first `count` entries. */
   truncate(count: number): void {
     this.#blockEnd = this.#blockStart;
     this.#writtenCount = Math.min(this.#writtenCount, count);
-    if (this.#count > count || this.#isPreallocated) this.#trim(this.#writtenCount);
+    if (this.#count > count || this.#isPreallocated || this.#isTorn) this.#trim(this.#writtenCount);
     this.#count = Math.min(this.#count, count);
     this.#preexistingCount = Math.min(this.#preexistingCount, count);
   }
