@@ -47,8 +47,9 @@ export async function runOutage(context: OutageContext): Promise<boolean> {
   cluster.trace(`an outage begins: ${victim.host} ${cause}`);
   begin?.();
   await time.runFor(IN_FLIGHT_MS);
-  const targets = known.partitions.flatMap(({ replicas }, index) => {
-    if (replicas.filter((id) => id !== victim.id).length < MIN_INSYNC_REPLICAS) return [];
+  const targets = known.partitions.flatMap(({ replicas, removingReplicas }, index) => {
+    const others = replicas.filter((id) => id !== victim.id && !removingReplicas.includes(id));
+    if (others.length < MIN_INSYNC_REPLICAS) return [];
     const logs = cluster.nodes.flatMap(({ server }) => server?.internals.logManager.get(topic, index) ?? []);
     return { index, endOffset: Math.max(...logs.map(({ logEndOffset }) => logEndOffset)) };
   });
