@@ -897,3 +897,118 @@ test('a power failure does not undo the repair of a segment that was just compac
     expect(contentsOf(broker.log)).toEqual(['0:1', '1:1', '2:1']);
   }
 });
+
+test('a gap from an interrupted pass moves nothing aside, although the epochs start late', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1');
+  broker.compact();
+  broker.add('t=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  broker.add('b=1');
+  broker.log.roll();
+  const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add(`b=${'x'.repeat(300)}`);
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 500 });
+  broker.compact();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 3, 5]);
+  broker.add('c=1');
+  const contents = contentsOf(broker.log);
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 1\n');
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '0\n1\n0 5\n');
+  broker.start();
+  expect([contentsOf(broker.log), broker.disk.list('/data').filter((name) => name.endsWith('stray'))]).toEqual([
+    contents,
+    [],
+  ]);
+});
+
+test('a wrong base offset does not set the empty active segment aside', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1');
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) / 2 + 7, 1);
+  broker.start();
+  expect([broker.log.segmentBaseOffsets, broker.disk.list('/data').filter((name) => name.endsWith('stray'))]).toEqual([
+    [0, 2],
+    [],
+  ]);
+});
+
+test('a wrong base offset does not set a segment with records aside', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1');
+  broker.log.roll();
+  broker.add('c=1 d=2');
+  broker.log.roll();
+  broker.add('e=1');
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) / 2 + 7, 1);
+  broker.start();
+  expect(contentsOf(broker.log, 2)).toEqual(['2:1', '3:2', '4:1']);
+});
+
+test('the check of a time index reads only the end of a large segment', () => {
+  const broker = new Broker();
+  broker.add(Array.from({ length: 100 }, () => `a=${'x'.repeat(5000)}`).join(' '));
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), 250_000, 0);
+  broker.start();
+  broker.add('b=1');
+  expect(broker.log.corruptions).toEqual([]);
+});
+
+test('a repair makes a compacted log dirty again', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1 b=1');
+  broker.compact();
+  const bytes = Buffer.concat(broker.log.read(0, 1, 2, true).chunks);
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), BATCH_HEADER_SIZE, 0);
+  broker.start();
+  expect(() => contentsOf(broker.log)).toThrow('damaged');
+  for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
+  expect(broker.log.cleanerCheckpoint).toBe(0);
+});
+
+test('a start writes the epochs that recovery has found', () => {
+  const broker = new Broker();
+  broker.add('a=1', 3);
+  broker.add('b=1', 4);
+  broker.kill();
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '0\n1\n3 0\n');
+  broker.start();
+  expect(broker.disk.readFile('/data/t-0/leader-epoch-checkpoint').toString()).toBe('0\n2\n3 0\n4 1\n');
+});
+
+test('an emptied batch with a wrong base offset does not set the next segment aside', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1');
+  broker.add('b=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0 });
+  broker.log.roll();
+  broker.add('b=2 c=3');
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 200 });
+  broker.compact();
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) - BATCH_HEADER_SIZE + 7, 1);
+  broker.start();
+  expect(contentsOf(broker.log, 2)).toEqual(['2:2', '3:3']);
+});
+
+test('a gap that ends at the offset of the cleaner moves nothing aside', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('t=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  broker.add('b=1');
+  broker.log.roll();
+  const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add(`b=${'x'.repeat(300)}`);
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 500 });
+  broker.compact();
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 2\n');
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '0\n1\n0 2\n');
+  broker.start();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 2, 4]);
+});

@@ -85,9 +85,11 @@ export function findSegmentsBeforeDeletedGap(
   formerStartOffset: number,
   cleanedOffset: number,
 ): LogSegment[] {
-  const last = segments.findLastIndex((segment) => {
+  const last = segments.findLastIndex((segment, i) => {
     const gapEnd = segment.nextSegment?.baseOffset ?? Infinity;
-    return gapEnd > cleanedOffset && gapEnd <= formerStartOffset && endsInGap(segment);
+    if (gapEnd <= cleanedOffset || gapEnd > formerStartOffset || !endsInGap(segment)) return false;
+    // An interrupted pass may have left this gap, so it must not cost any records.
+    return segment.baseOffset >= cleanedOffset || !hasOpenTransactionAtGap(segments.slice(0, i + 1));
   });
   return segments.slice(0, last + 1);
 }
