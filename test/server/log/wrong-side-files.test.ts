@@ -12,6 +12,7 @@ import { MAX_TIMESTAMP } from '../../../src/server/log/partition-log-types.ts';
 import { offsetFileName } from '../../../src/server/log/segments/log-files.ts';
 import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
+import { seedsOf } from '../../support/seeds.ts';
 import { contentsOf, setUp } from './harness.ts';
 
 const TOPIC_ID = '_EkOrYngTSyEGigPJ1IRkg';
@@ -890,7 +891,7 @@ test('a power failure does not undo the repair of a segment that was just compac
   const cleanable = broker.log.cleanable();
   Array.from(compact(cleanable, dirtyRange(cleanable, undefined, clock.nowMs()), 1 << 20));
   for (const damage of broker.log.corruptions) broker.log.replaceCorruptRange(damage, [bytes]);
-  for (const copy of [1, 2, 3, 4, 5, 6, 7, 8].map((seed) => disk.copy(clock, seededRandom(seed), true))) {
+  for (const copy of seedsOf(1, 8).map((seed) => disk.copy(clock, seededRandom(seed), true))) {
     broker.kill();
     disk.restore(copy);
     broker.start();
