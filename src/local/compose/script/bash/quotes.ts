@@ -1,7 +1,7 @@
 /**
- * Inside `$(…)`, the parser of just-bash takes the `#` of `$#` or `1#2` for a comment, and ends `$'…'` at `\'`. A script that it
- * cannot parse gets a second try in another spelling. Without an error, it takes the parentheses in a real comment for syntax,
- * and the quoted commas in `{"a,b",c}`.
+ * Inside `$(…)`, the parser of just-bash takes the `#` of `$#` or `1#2` for a comment, and the parentheses in a real comment for
+ * syntax. It also takes the quoted commas in `{"a,b",c}` for syntax. None of that is sure to give an error, so each script is
+ * disguised. The parser ends `$'…'` at `\'`, so a script that it cannot parse gets a second try in another spelling.
  */
 import { disguiseSign } from './double-parentheses.ts';
 
@@ -15,18 +15,15 @@ const IN_CODE = new RegExp(
 );
 const CLOSERS: Readonly<Record<string, string>> = { '"': '"', '$(': ')', '${': '}' };
 
-/**
- * Undefined when a quote or substitution is not closed, which is an error in bash too.
- * @param spell gets each token, and whether it is directly inside `$(…)`
- */
-function mapTokens(
-  script: string,
-  spell: (token: string, isInside: boolean) => string,
-  outermost?: string,
-): string | undefined {
+/** Gets a token, whether it is directly inside `$(…)`, and whether it continues a word. */
+type Spelling = (token: string, isInside: boolean, isInWord: boolean) => string;
+
+/** Undefined when a quote or substitution is not closed, which is an error in bash too. */
+function mapTokens(script: string, spell: Spelling, outermost?: string): string | undefined {
   const closers: string[] = [];
   const delimiters: string[] = [];
   let result = '';
+  let previous = '';
   for (let i = 0; i < script.length; ) {
     const closer = closers.at(-1) ?? outermost;
     const isCode = closer === undefined || closer === ')';
@@ -39,10 +36,11 @@ function mapTokens(
     if (token === closer) closers.pop();
     else if (opened) closers.push(opened);
     if (delimiter) delimiters.push(delimiter);
-    result += spell(token, closer === ')');
+    result += spell(token, closer === ')', /([^\s;&|(]|\\.)$/.test(previous));
+    previous = token;
     for (const end of token === '\n' && isCode ? delimiters.splice(0) : []) {
       const text = new RegExp(`^(?:.*\\n)*?\\t*${end}(?:\\n|$)`).exec(script.slice(i))?.[0] ?? '';
-      result += (spell === withoutSigns && mapTokens(text, spell, '"')) || text;
+      result += (spell === disguiseCode && mapTokens(text, withoutSigns, '"')) || text;
       i += text.length;
     }
   }
@@ -55,12 +53,22 @@ function withoutSigns(token: string, isInside: boolean): string {
   return isInside && token.startsWith('#') ? token.replaceAll(/[()'"`]/g, disguiseSign) : token;
 }
 
+function disguiseCode(token: string, isInside: boolean, isInWord: boolean): string {
+  if (token === '$#') return `\${#}`;
+  if (token.startsWith('`')) return `\`${mapTokens(token.slice(1, -1), withoutComments, ')') ?? token.slice(1, -1)}\``;
+  const text = withoutSigns(token, isInside);
+  if (isInside && token.startsWith('{')) return `{${mapTokens(text.slice(1), disguiseCode, ')') ?? text.slice(1)}`;
+  return isInside && isInWord && token === '#' ? disguiseSign(token) : text;
+}
+
+// Between backticks, a comment ends at the closing one.
+const withoutComments: Spelling = (token, isInside, isInWord) =>
+  token.startsWith('#') && !isInWord ? '' : disguiseCode(token, isInside, isInWord);
+
 export const disguiseText = (script: string): string =>
-  (/[\s(;]#.*[()'"`]|(?<!\$)\{(?=\S).*['"\\]/.test(script) && mapTokens(script, withoutSigns)) || script;
+  (/#|(?<!\$)\{(?=\S).*['"\\]/.test(script) && mapTokens(script, disguiseCode)) || script;
 
 export const respelled = (script: string): string | undefined =>
-  mapTokens(script, (token, isInside) => {
-    if (token === '$#') return `\${#}`;
-    if (token === '#' && isInside) return disguiseSign(token);
-    return token.startsWith("$'") ? token.replaceAll(/\\./gs, (each) => (each === "\\'" ? '\\047' : each)) : token;
-  });
+  mapTokens(script, (token) =>
+    token.startsWith("$'") ? token.replaceAll(/\\./gs, (each) => (each === "\\'" ? '\\047' : each)) : token,
+  );
