@@ -60,6 +60,7 @@ export const grep: Tool = (args, io) => {
   const regexes = isList ? [] : patterns.map((pattern) => new Regex(pattern, dialect));
   const matches = (line = ''): boolean => wholeLines.has(line) || regexes.some((regex) => regex.test(line));
   const [isInverted, isOnlyMatching, listing] = [options.has('v'), options.has('o'), options.last('l', 'L')];
+  const partRegexes = isOnlyMatching ? patterns.map((each) => new Regex(each, { ...dialect, findsParts: true })) : [];
   const limit = options.count('m') ?? Number.POSITIVE_INFINITY;
   const findsNothing =
     limit === 0 ||
@@ -101,7 +102,7 @@ export const grep: Tool = (args, io) => {
           ? [[0, line] as const]
           : selected.has(i) === isInverted
             ? []
-            : partsOf(line, regexes);
+            : partsOf(line, partRegexes);
         for (const [start, part] of parts) {
           const labels = [
             hasNames && name,

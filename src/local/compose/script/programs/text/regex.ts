@@ -9,6 +9,8 @@ export interface Dialect {
   readonly escapes?: 'sed' | 'awk';
   readonly ignoresCase?: boolean;
   readonly isMultiline?: boolean;
+  /** For the text that `grep -o` prints. */
+  readonly findsParts?: boolean;
   readonly extent?: 'word' | 'line' | undefined;
 }
 
@@ -176,8 +178,8 @@ function fromPosix(pattern: string, dialect: Dialect): string {
     if (token === '(') groups.push(output.length);
     const isOperator = isAnchor || /^[(.|]$/.test(token) || (token === ')' && (groups.length > 0 || !isLenient));
     const isPosition = isAnchor || /^\\[<>bB`']$/.test(token);
-    // With `-w`, grep uses another engine, which repeats no anchor.
-    const isRepeatable = !isPosition || (isLenient && dialect.extent !== 'word');
+    // For `-w` and `-o`, grep uses another engine, which repeats no anchor.
+    const isRepeatable = !isPosition || (isLenient && dialect.extent !== 'word' && !dialect.findsParts);
     operand = /^[(|]$/.test(token) || !isRepeatable ? undefined : output.length;
     if (token === ')') operand = groups.pop() ?? operand;
     if (isOperator) output.push(token);
