@@ -149,7 +149,9 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
     ottla(['produce', 'small', '-b', bootstrapServers, ...limits], { stdin: 'rejected\n' }),
   ]);
   const cause = `the disk of broker 1 is full (${directory})`;
-  expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message: cause });
+  // The time can run out while a retry waits for its response.
+  const message = expect.toBeOneOf([cause, `${cause}; the outcome of the write is unknown`]);
+  expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message });
   expect(stderr).toContain(`not delivered: ${cause}`);
 });
 
