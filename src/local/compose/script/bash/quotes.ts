@@ -13,38 +13,38 @@ const IN_CODE = new RegExp(
   String.raw`${BOTH}|${BRACES}|\$'(?:\\.|[^'\\])*'|'[^']*'|(?<![^\s;&|(]|\\.)#[^\n]*|<<<|<<-?[ \t]*['"\\]?(\w+)['"]?|.`,
   'sy',
 );
-const CLOSERS: Readonly<Record<string, string>> = { '"': '"', '$(': ')', '${': '}' };
+const CLOSERS: Readonly<Record<string, string>> = { '"': '"', '$(': ')', '(': ')', '${': '}' };
 
 /** Gets a token, whether it is directly inside `$(…)`, and whether it continues a word. */
 type Spelling = (token: string, isInside: boolean, isInWord: boolean) => string;
 
 /** Undefined when a quote or substitution is not closed, which is an error in bash too. */
 function mapTokens(script: string, spell: Spelling, outermost?: string): string | undefined {
-  const closers: string[] = [];
+  const openers: string[] = [];
   const delimiters: string[] = [];
   let result = '';
   let previous = '';
   for (let i = 0; i < script.length; ) {
-    const closer = closers.at(-1) ?? outermost;
+    const closer = CLOSERS[openers.at(-1) ?? ''] ?? outermost;
     const isCode = closer === undefined || closer === ')';
     const pattern = isCode ? IN_CODE : IN_QUOTES;
     pattern.lastIndex = i;
     const [token = '', delimiter] = pattern.exec(script) ?? [];
     i += token.length;
     if (token === '`' || (isCode && token === "'")) return undefined;
-    const opened = CLOSERS[token] ?? (token === '(' && closer === ')' ? ')' : undefined);
-    if (token === closer) closers.pop();
-    else if (opened) closers.push(opened);
+    const closed = token === closer ? openers.pop() : undefined;
+    if (token !== closer && (token === '(' ? closer === ')' : CLOSERS[token])) openers.push(token);
     if (delimiter) delimiters.push(delimiter);
     result += spell(token, closer === ')', /([^\s;&|(]|\\.)$/.test(previous));
-    previous = token;
+    // The end of a subshell ends a word, and that of a substitution does not.
+    previous = closed === '(' ? ';' : token;
     for (const end of token === '\n' && isCode ? delimiters.splice(0) : []) {
       const text = new RegExp(`^(?:.*\\n)*?\\t*${end}(?:\\n|$)`).exec(script.slice(i))?.[0] ?? '';
       result += (spell === disguiseCode && mapTokens(text, withoutSigns, '"')) || text;
       i += text.length;
     }
   }
-  return closers.length === 0 ? result : undefined;
+  return openers.length === 0 ? result : undefined;
 }
 
 function withoutSigns(token: string, isInside: boolean): string {
@@ -55,7 +55,9 @@ function withoutSigns(token: string, isInside: boolean): string {
 
 function disguiseCode(token: string, isInside: boolean, isInWord: boolean): string {
   if (token === '$#') return `\${#}`;
-  if (token.startsWith('`')) return `\`${mapTokens(token.slice(1, -1), withoutComments, ')') ?? token.slice(1, -1)}\``;
+  // Within double quotes, `\"` between backticks is a quote, which the tokens would not show.
+  if (token.startsWith('`') && !token.includes('\\"'))
+    return `\`${mapTokens(token.slice(1, -1), withoutComments, ')') ?? token.slice(1, -1)}\``;
   const text = withoutSigns(token, isInside);
   if (isInside && token.startsWith('{')) return `{${mapTokens(text.slice(1), disguiseCode, ')') ?? text.slice(1)}`;
   return isInside && isInWord && token === '#' ? disguiseSign(token) : text;
