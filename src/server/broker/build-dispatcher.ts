@@ -24,6 +24,7 @@ export function buildDispatcher(
     image,
     cluster: new ClusterView(image, nodeId, node.listeners, random),
     replicaManager: components.replicaManager,
+    topicIdNames: components.topicIdNames,
     listeners,
     dispatch: {
       advertisedApis: (listenerType) => table.advertised(listenerType),

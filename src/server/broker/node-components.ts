@@ -30,6 +30,7 @@ import { MissedSubscriptions } from './requests/missed-subscriptions.ts';
 import { RejectedWrites } from './requests/rejections/rejected-writes.ts';
 import { RejectionTracker } from './requests/rejections/rejection-tracker.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
+import { TopicIdNames } from './requests/topic-id-names.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
 import type { NodeSecurityContext } from './security/node-security.ts';
 import { addQuotaPublisher } from './security/quotas.ts';
@@ -190,7 +191,9 @@ function buildFeatures(
     () => lifecycle.brokerEpoch,
     context.leniencies.has('first-producer-id'),
   );
-  const rejections = buildRejectionTracker(context, replicaManager, brokers);
+  const topicIdNames = new TopicIdNames(image);
+  context.loader.addPublisher((_, changes) => topicIdNames.metadataChanged(changes));
+  const rejections = buildRejectionTracker(context, replicaManager, topicIdNames, brokers);
   const onTimeout = rejections.transactionTimedOut.bind(rejections);
   const transactionChannels = {
     markerChannel: brokers.open('txn-markers'),
@@ -236,18 +239,23 @@ function buildFeatures(
     brokers.close();
   };
   const trackers = { leniencyTracker, rejections, missedSubscriptions: new MissedSubscriptions() };
-  const topics = { autoTopics, internalReplicas, coordinatorPartitions };
+  const topics = { topicIdNames, autoTopics, internalReplicas, coordinatorPartitions };
   return { transactions, producerIds, ...topics, ...trackers, shareState, groups, shareDelivery, stopCoordinators };
 }
 
-function buildRejectionTracker(context: NodeContext, replicaManager: ReplicaManager, brokers: BrokerChannels) {
+function buildRejectionTracker(
+  context: NodeContext,
+  replicaManager: ReplicaManager,
+  topicIdNames: TopicIdNames,
+  brokers: BrokerChannels,
+) {
   const { clock, image, fileSystem, loggers, loader } = context;
   const writes = new RejectedWrites({
     ...{ clock, image, fileSystem, replicaManager, logger: loggers.of('requests') },
     directory: replicaManager.replication.stateDirectory,
     channel: brokers.open('rejected-writes'),
   });
-  const tracker = new RejectionTracker(context, replicaManager, writes);
+  const tracker = new RejectionTracker(context, { replicaManager, topicIdNames }, writes);
   loader.addPublisher((_, changes) => tracker.metadataChanged(changes));
   return tracker;
 }

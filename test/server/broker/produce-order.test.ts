@@ -1,11 +1,12 @@
 /** Goal: a batch does not overtake its producer's rejected first batch, which could never be written afterwards (KAFKA-15591). */
 
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 import { ErrorCode, errorNameOf } from '../../../src/common/protocol/error-codes.ts';
 import { produceRequest, produceResponse } from '../../../src/common/protocol/messages/00-produce.ts';
 import { metadataRequest, metadataResponse } from '../../../src/common/protocol/messages/03-metadata.ts';
 import { RejectedSequences } from '../../../src/server/broker/listeners/rejected-sequences.ts';
+import { RejectionCounter } from '../../../src/server/broker/requests/rejections/rejection-counter.ts';
 import { batchOf, withByte } from '../../support/batches.ts';
 import { failingDisk } from '../../support/failing-disk.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
@@ -28,6 +29,11 @@ async function send(connection: KafkaConnection, records: Buffer, { name = 't', 
   const body = { acks: -1, timeoutMs: 60_000, topicData };
   const { responses } = await connection.send(produceRequest, produceResponse, topicId === '' ? 12 : 13, body);
   return errorNameOf(responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+}
+
+async function topicIdOf(connection: KafkaConnection): Promise<string> {
+  const { topics } = await connection.send(metadataRequest, metadataResponse, 12, { topics: [{ name: 't' }] });
+  return topics[0]?.topicId ?? '';
 }
 
 /** Expects that the batches after a rejected `ab` are rejected too, and that all are written in order when retried. */
@@ -85,11 +91,26 @@ describe("the batches that follow a producer's rejected first batch are retried 
 
   test('when requests have the topic id', async () => {
     const { broker, connection } = await withTopic();
-    const { topics } = await connection.send(metadataRequest, metadataResponse, 12, { topics: [{ name: 't' }] });
-    const topic = { name: 't', topicId: topics[0]?.topicId ?? '' };
+    const topic = { name: 't', topicId: await topicIdOf(connection) };
     await broker.fault({ api: 'Produce', topic: 't', error: 'UNKNOWN_TOPIC_ID', times: 1 });
     expect(await send(connection, batch('ab', 0), topic)).toBe('UNKNOWN_TOPIC_ID');
     await expectOrderedRetry(connection, topic);
+  });
+
+  test('when the topic is recreated between them, and the first batch has its former id', async () => {
+    const { broker, connection } = await withTopic();
+    const topicId = await topicIdOf(connection);
+    await sendRawRequest(broker.bootstrapServers, [20, 5, { topicNames: ['t'], timeoutMs: 60_000 }]);
+    expect(await send(connection, batch('ab', 0), { topicId })).toBe('UNKNOWN_TOPIC_ID');
+    await broker.createTopic('t');
+    await expectOrderedRetry(connection, { name: 't', topicId: await topicIdOf(connection) });
+  });
+
+  test('when the rejection cannot be counted', async () => {
+    vi.spyOn(RejectionCounter.prototype, 'add').mockImplementation(() => {
+      throw new Error('the counter is broken');
+    });
+    await expectOrderedRetry((await afterRejection()).connection);
   });
 
   test('when the first retry is rejected too', async () => {

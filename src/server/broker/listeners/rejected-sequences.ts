@@ -2,6 +2,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { ErrorCode, errorInfo } from '../../../common/protocol/error-codes.ts';
+import { isMessageSet } from '../../../common/records/message-sets/up-conversion.ts';
 import * as recordBatch from '../../../common/records/record-batch.ts';
 import { MAX_NAME_LENGTH } from '../../metadata/topic-name.ts';
 
@@ -37,7 +38,8 @@ export class RejectedSequences {
   /** @param topic the topic's name, or its id while the broker does not know the name */
   add(topic: string, partition: number, batch: Buffer, errorCode: number): void {
     if (!mayBeResent(errorCode) || topic.length > MAX_NAME_LENGTH) return;
-    if (batch.length < recordBatch.BATCH_HEADER_SIZE || !recordBatch.hasProducerId(batch, 0)) return;
+    if (batch.length < recordBatch.BATCH_HEADER_SIZE || isMessageSet(batch) || !recordBatch.hasProducerId(batch, 0))
+      return;
     if (isTooLarge(errorCode) && recordBatch.recordCount(batch, 0) === 1) return;
     const nextSequence = recordBatch.incrementSequence(recordBatch.lastSequence(batch, 0), 1);
     // A malformed batch must not block its own retries.

@@ -15,7 +15,7 @@ import type { RegisteredHandler } from './handler.ts';
 import { rejectRemovedVersion, reportRemovedVersion } from './old-clients.ts';
 import { Access } from './permissions.ts';
 import { reportDenial } from './rejected-clients.ts';
-import { TrackingResponseSink } from './rejections/tracking-response-sink.ts';
+import { ReportingSink } from './reporting-sink.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
 import type { AdvertisedApi, BrokerServices } from './services.ts';
@@ -145,11 +145,11 @@ export class Dispatcher {
       this.#services.clock.monotonicMs(),
       channel,
     );
-    const trackingSink = new TrackingResponseSink(this.#services, handler.response, context, sink);
+    const reportingSink = new ReportingSink(this.#services, handler.response, context, sink);
     try {
       if (connection.saslSession?.state === 'failed') {
-        handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), trackingSink);
-      } else this.serve(handler, this.#services, reader, context, trackingSink);
+        handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), reportingSink);
+      } else this.serve(handler, this.#services, reader, context, reportingSink);
     } catch (error) {
       if (error instanceof KafkaError) rejections.recordDisconnect(handler.name, context.clientId, connection, error);
       throw error;

@@ -25,6 +25,7 @@ import type { MissedSubscriptions } from './missed-subscriptions.ts';
 import type { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
+import type { TopicIdNames } from './topic-id-names.ts';
 
 /** An entry in the ApiVersions response. */
 export interface AdvertisedApi {
@@ -39,6 +40,7 @@ export interface BrokerServices
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
+  readonly topicIdNames: TopicIdNames;
   readonly listeners: Pick<Listeners, 'memory' | 'scheduler' | 'problems' | 'httpAcceptor'>;
   readonly dispatch: {
     /** The entries of the ApiVersions response on a type of listener. */

@@ -1,12 +1,12 @@
 import { classifyClient } from '../../../../common/base/client-ids.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
+import { attempt } from '../../../../common/base/errors.ts';
 import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
 import type { KafkaError } from '../../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../../common/base/logger.ts';
 import { similarName } from '../../../../common/base/text/closest.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
-import type { Uuid } from '../../../../common/base/uuid.ts';
 import { type ErrorResource, visitErrorCodes } from '../../../../common/protocol/error-code-visitor.ts';
 import { ErrorCode, type ErrorName, errorCodeOf, errorNameOf } from '../../../../common/protocol/error-codes.ts';
 import {
@@ -21,6 +21,11 @@ import {
 import type { ProduceRequest, ProduceResponseInput } from '../../../../common/protocol/messages/00-produce.ts';
 import { isInterNodeRequest } from '../../../../common/protocol/request-resources.ts';
 import type { MessageSchema } from '../../../../common/protocol/schema.ts';
+import {
+  type ConversionRules,
+  isMessageSet,
+  upConvert,
+} from '../../../../common/records/message-sets/up-conversion.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
 import { THIS_NODE } from '../../../../common/security/principal.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
@@ -29,10 +34,8 @@ import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
-import { mayBeResent, RejectedSequences } from '../../listeners/rejected-sequences.ts';
-import type { ReplicaManager } from '../../partitions/replica-manager.ts';
+import { type BatchSources, rejectedBatches } from '../rejected-batches.ts';
 import type { RequestContext } from '../request-context.ts';
-import { rejectedBatches } from './rejected-batches.ts';
 import type { RejectedWrites } from './rejected-writes.ts';
 import {
   type Rejection,
@@ -51,6 +54,12 @@ export const MAX_APPLICATION_TOPICS = 10;
 const SPLITTING_PRODUCERS = ['apache-kafka-java', 'ottla'];
 const MAX_REPORTED_PARTITIONS = 5;
 const MAX_TRACKED_NAMES = 2000;
+const CONVERSION: ConversionRules = {
+  maxMessageBytes: 16 * 1024 * 1024,
+  targetCodec: 'none',
+  targetLevel: undefined,
+  timestampType: 'CreateTime',
+};
 /** The test API's `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
 const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
   ...LOST_MEMBERSHIP_ERRORS,
@@ -66,14 +75,12 @@ const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
 export class RejectionTracker {
   readonly counter: RejectionCounter;
   readonly writes: RejectedWrites;
-  readonly #replicas: Pick<ReplicaManager, 'get'>;
+  readonly #sources: BatchSources;
   readonly #clock: Clock;
   readonly #image: MetadataReader;
   readonly #config: BrokerConfig;
   readonly #logger: Logger;
-  /** The most recently deleted topics, oldest first. Clients still use their ids. */
-  readonly #deletedNames = new Map<Uuid, string>();
-  /** The names of those topics; true for one that was deleted before {@link clear}. */
+  /** The names of the most recently deleted topics, oldest first; true for one that was deleted before {@link clear}. */
   readonly #deleted = new Map<string, boolean>();
   /** The most recent transactions that timed out, oldest first. */
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
@@ -81,7 +88,7 @@ export class RejectionTracker {
 
   constructor(
     { clock, image, config, loggers }: PickNodeContext<'clock' | 'image' | 'config' | 'loggers'>,
-    replicas: Pick<ReplicaManager, 'get'>,
+    sources: BatchSources,
     writes: RejectedWrites,
   ) {
     this.counter = new RejectionCounter(clock);
@@ -89,7 +96,7 @@ export class RejectionTracker {
     this.#image = image;
     this.#config = config;
     this.#logger = loggers.of('requests');
-    this.#replicas = replicas;
+    this.#sources = sources;
     this.writes = writes;
   }
 
@@ -97,12 +104,10 @@ export class RejectionTracker {
     this.writes.metadataChanged(changes);
     if (changes.partitionChanges.some(({ before, after }) => after.leader !== before.leader))
       this.counter.leaderChanged();
-    for (const { id, name } of changes.deletedTopics.values()) {
-      this.#deletedNames.set(id, name);
+    for (const { name } of changes.deletedTopics.values()) {
       this.#deleted.delete(name);
       this.#deleted.set(name, false);
     }
-    dropOldest(this.#deletedNames);
     dropOldest(this.#deleted);
   }
 
@@ -149,7 +154,7 @@ export class RejectionTracker {
     >();
     const successes: ErrorResource[] = [];
     visitErrorCodes(schema, apiVersion, request, body, {
-      topicName: (id) => this.#topicNameOf(id),
+      topicName: this.#sources.topicIdNames.nameOf,
       onErrorCode(code, resource, message) {
         if (code === 0) return void successes.push(resource);
         const first = () => ({ code, subject: resource, message, partitions: [] });
@@ -186,8 +191,7 @@ export class RejectionTracker {
       this.#log(this.counter.add(classified, connection, typeof epoch === 'number' ? epoch : undefined), connection);
       if (api === 'Produce' && mayBeRetried(classified)) retriable.add(`${code} ${topic}`);
     }
-    if (retriable.size > 0 || (api === 'Produce' && [...found.values()].some(({ code }) => mayBeResent(code))))
-      this.#trackWrites(context, body, (code, topic) => retriable.has(`${code} ${topic}`));
+    if (retriable.size > 0) this.#trackWrites(context, body, (code, topic) => retriable.has(`${code} ${topic}`));
   }
 
   /** Tracks the records of a Produce request whose connection a fault closes. */
@@ -205,18 +209,13 @@ export class RejectionTracker {
       host: connection.remoteAddress,
       software: softwareOf(connection),
     };
-    const batches = rejectedBatches(body as ProduceRequest, response, (id) => this.#topicNameOf(id), this.#replicas);
-    for (const { topic, partition, batch, errorCode } of batches) {
-      connection.rejectedSequences ??= new RejectedSequences();
-      connection.rejectedSequences.add(topic, partition, batch, errorCode);
-      if (!isTracked(errorCode, topic)) continue;
+    const batches = rejectedBatches(body as ProduceRequest, response, this.#sources, isTracked);
+    for (const { topic, partition, batch: records, errorCode } of batches) {
+      const batch = isMessageSet(records) ? attempt(() => upConvert(records, CONVERSION)?.batch) : records;
+      if (batch === undefined) continue;
       const isInjected = typeof response === 'number' || injectedCodes?.includes(errorCode) === true;
       this.writes.add(topic, partition, batch, { ...client, error: errorNameOf(errorCode), isInjected });
     }
-  }
-
-  #topicNameOf(id: Uuid): string {
-    return this.#image.topicById(id)?.name ?? this.#deletedNames.get(id) ?? id;
   }
 
   /** Counts a request for which the connection is closed instead of a response. */
