@@ -7,6 +7,7 @@ import ProgressReporter from './test/runner/reporter.ts';
 import { LongestFirst } from './test/runner/sequencer.ts';
 import { LESS_OPTIMIZATION, OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
 import { filesOfTier } from './test/runner/tiers.ts';
+import { IS_FULL_RUN } from './test/support/full-run.ts';
 
 /** Gives each file new modules of the tests. Those of the compiled sources last as long as the worker. */
 const NEW_MODULES = { poolOptions: { forks: { isolate: true } } };
@@ -17,6 +18,15 @@ const IN_PROCESS = {
 /** Interop tests install and build programs, which takes minutes with empty caches on a busy machine. */
 const INTEROP_TIMEOUT_MS = 600_000;
 const SLOW = filesOfTier('ci');
+/** The protocol tests, which also run with a diagnostics listener that throws, and with none. */
+const WITHOUT_DIAGNOSTICS = IS_FULL_RUN
+  ? [
+      'test/server/broker/*.test.ts',
+      'test/server/broker/{listeners,quotas,requests,share,tls}/*.test.ts',
+      'test/server/group-coordinator/**/*.test.ts',
+      'test/server/share/state/brokers.test.ts',
+    ]
+  : ['test/server/broker/{listener-modes,produce-order,fetch,consumer-groups}.test.ts'];
 
 const allBelow = (directory: string): string[] => [`${directory}/**/*.test.ts`, `${directory}/**/*.isolated.test.ts`];
 
@@ -46,6 +56,17 @@ export default defineConfig(() => {
           exclude: ['test/e2e/{processes,interop}/**', ...SLOW],
         }),
         ...projectsOf('slow', SLOW, IN_PROCESS),
+        ...(['throwing-listener', 'no-listener'] as const).map((listenerMode) => ({
+          plugins,
+          test: {
+            ...OF_FILES,
+            ...IN_PROCESS,
+            name: `slow:${listenerMode}`,
+            include: WITHOUT_DIAGNOSTICS,
+            setupFiles: [...IN_PROCESS.setupFiles, 'test/runner/listener-mode.ts'],
+            provide: { listenerMode },
+          },
+        })),
         {
           plugins,
           test: { ...OF_FILES, name: 'smoke', pool: 'threads', include: ['test/e2e/processes/smoke/*.test.ts'] },

@@ -35,7 +35,7 @@ describe('bans', () => {
     'instances/record-index.ts',
     'instances/running-nodes.ts',
     'server/broker/partitions/replication/data-loss.ts',
-    'server/broker/requests/rejections/rejected-writes-file.ts',
+    'server/broker/diagnostics/rejections/rejected-writes-file.ts',
     'local/cluster/test-api-permission.ts',
     'local/cluster/processes/launcher-lock.ts',
     'local/cluster/faults/network-partitions.ts',

@@ -1,4 +1,4 @@
-/** The two places where the simulation reaches into a broker. Neither does anything outside it. */
+/** The places where the simulation and other tests reach into a broker. None does anything outside them. */
 
 /** The constants that the simulation makes small, so that a few records reach the code beyond them. */
 export type TunableConstant =
@@ -12,7 +12,9 @@ export type TunableConstant =
 export const simulationHooks: {
   constants: Partial<Record<TunableConstant, number>>;
   onRareBranch: ((name: string) => void) | undefined;
-} = { constants: {}, onRareBranch: undefined };
+  /** Replaces every function of the diagnostics listeners that are created from now on. */
+  eventHandler: (() => void) | undefined;
+} = { constants: {}, onRareBranch: undefined, eventHandler: undefined };
 
 export function tunable(name: TunableConstant, value: number): number {
   return simulationHooks.constants[name] ?? value;

@@ -290,6 +290,7 @@ export class BrokerServer {
       replicaManager,
       listeners,
       authorizer: this.#components.authorizer,
+      diagnostics: this.#components.diagnostics,
       shareDelivery: this.#components.shareDelivery.get(),
       shareState: this.#components.shareState.get().coordinator,
       groups: groups.coordinator,
@@ -370,7 +371,7 @@ export class BrokerServer {
     components.stopCoordinators();
     components.replicaManager.shutdown();
     await components.listeners.close(undefined, 'broker');
-    components.rejections.writes.close();
+    components.diagnostics.listener.onStopped();
     components.lifecycle.close();
     components.registrar?.close();
     components.channel.close();

@@ -13,22 +13,22 @@ import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { PartitionRegistration } from '../metadata/partition-registration.ts';
 import type { QuorumStatus } from '../raft/raft-node.ts';
 import type { NodeConfig } from './config/node-config.ts';
-import type { ClientProblem } from './listeners/client-problems.ts';
+import type { ClientProblem } from './diagnostics/problem-tracker.ts';
+import type { ProduceStats } from './diagnostics/producer-history.ts';
+import type { UnwrittenRecords } from './diagnostics/rejections/rejected-writes.ts';
+import type { TopicTraffic } from './diagnostics/topic-traffic.ts';
 import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.ts';
 import type { RequestObserver } from './listeners/listeners.ts';
-import type { ProduceStats } from './partitions/producer-history.ts';
 import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
 import type { StorageCorruption } from './partitions/storage-corruption.ts';
-import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { RecentView } from './recent-view.ts';
-import type { UnwrittenRecords } from './requests/rejections/rejected-writes.ts';
 import type { ReportingClient } from './requests/telemetry/client-telemetry.ts';
 import type { SharePartitionView } from './share/partition-view.ts';
 
+export type { RejectionSummary } from './diagnostics/rejections/rejection-counter.ts';
 export type { ClientProblemKind, DeniedPermission } from './listeners/client-problems.ts';
 export type { RecentLogs, RecentPositions, RecentTopic, StepRange, TimeSeries } from './recent-view.ts';
-export type { RejectionSummary } from './requests/rejections/rejection-counter.ts';
 export type {
   ClientProblem,
   DataLoss,

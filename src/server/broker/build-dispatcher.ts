@@ -26,6 +26,7 @@ export function buildDispatcher(
     replicaManager: components.replicaManager,
     topicIdNames: components.topicIdNames,
     listeners,
+    diagnostics: components.diagnostics.listener,
     dispatch: {
       advertisedApis: (listenerType) => table.advertised(listenerType),
       // The handler of Envelope calls back into the dispatcher that runs it.
@@ -53,6 +54,7 @@ export function buildDispatcher(
     autoTopics: components.autoTopics,
     leniencies: context.leniencies,
     groups: components.groups.coordinator,
+    heartbeats: components.groups.heartbeats,
     share: {
       get coordinator() {
         return components.shareState.get().coordinator;
@@ -73,13 +75,7 @@ export function buildDispatcher(
         return components.transactions.get().verifier;
       },
     },
-    monitoring: {
-      loggers,
-      telemetry: components.telemetry,
-      leniencyTracker: components.leniencyTracker,
-      rejections: components.rejections,
-      missedSubscriptions: components.missedSubscriptions,
-    },
+    monitoring: { loggers, telemetry: components.telemetry },
   });
   return dispatcher;
 }

@@ -8,6 +8,7 @@ import type { BrokerView } from './broker-view.ts';
 import { listenerSettings } from './config/listener-settings.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
+import { denialReport } from './listeners/client-problems.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeComponents } from './node-components.ts';
 import { listStorageCorruption } from './partitions/storage-corruption.ts';
@@ -15,7 +16,7 @@ import { inProcessConnection } from './peers/broker-channel.ts';
 import { recentView } from './recent-view.ts';
 
 export function brokerView(context: NodeContext, components: NodeComponents): BrokerView {
-  const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery } = components;
+  const { raft, logManager, replicaManager, listeners, authorizer, telemetry, shareDelivery, diagnostics } = components;
   const { node, clusterId, loader, image } = context;
   const first = firstListener(node.listeners);
   const port = (name = first.name): number => listeners.portOf(name);
@@ -48,20 +49,20 @@ export function brokerView(context: NodeContext, components: NodeComponents): Br
         logManager,
         raft.status.voters.every(({ id }) => id === node.nodeId),
       ),
-    unwrittenRecords: () => components.rejections.writes.findUnwritten(),
-    traffic: replicaManager.traffic,
+    unwrittenRecords: () => diagnostics.rejections.writes.findUnwritten(),
+    traffic: diagnostics.replicas.traffic,
     recent: recentView(image, components),
     producerOf(topic, partition, offset) {
       const replica = replicaManager.get(topic, partition);
-      return replica && replicaManager.producerHistory.find(replica, offset);
+      return replica && diagnostics.producers.find(replica, offset);
     },
-    recentProducers: () => replicaManager.producerHistory.connections,
-    producedBy: (connection) => replicaManager.producerHistory.producedBy(connection),
+    recentProducers: () => diagnostics.producers.connections,
+    producedBy: (connection) => diagnostics.producers.producedBy(connection),
     connections: () => Array.from(listeners.connections(), ({ info }) => info),
     observeRequests: (observer) => listeners.observe(observer),
     clientProblems() {
-      components.leniencyTracker.resolvePending();
-      return listeners.problems.all();
+      diagnostics.leniencies.resolvePending();
+      return diagnostics.problems.all();
     },
     clientMetrics: () => telemetry.clients(),
     permissionsOf: (principal, address) =>
@@ -115,8 +116,7 @@ function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
   };
 }
 
-export function httpGateway(context: NodeContext, { listeners, network }: NodeComponents): HttpGateway {
-  const { problems } = listeners;
+export function httpGateway(context: NodeContext, { listeners, network, diagnostics }: NodeComponents): HttpGateway {
   // An HTTP client has neither a client id nor a library.
   const clientAt = (remoteAddress: string) => ({
     remoteAddress,
@@ -129,12 +129,17 @@ export function httpGateway(context: NodeContext, { listeners, network }: NodeCo
     },
     adoptSocket: (listenerName, socket) => listeners.acceptHttp(listenerName, socket),
     checkCredentials: (...attempt) => listeners.checkCredentials(...attempt),
-    reportFailedAuthentication(logger, address, kind, description) {
-      const problem = problems.record(kind, clientAt(address), '', () => description, { reason: description });
-      problems.log(logger, problem);
-    },
+    reportFailedAuthentication: (logger, address, kind, reason) =>
+      diagnostics.listener.onClientProblem({
+        kind,
+        client: clientAt(address),
+        clientId: '',
+        describe: () => reason,
+        subject: { reason },
+        logger,
+      }),
     reportDenial: (logger, address, request, denied) =>
-      problems.log(logger, problems.recordDenial(clientAt(address), '', request, denied)),
+      diagnostics.listener.onClientProblem(denialReport(logger, clientAt(address), '', request, denied)),
     connectInProcess(clientId, principal) {
       const connection = {
         ...inProcessConnection(clientId, context.clock, context.node.interBrokerListenerName),

@@ -2,6 +2,7 @@ import { SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../common/base/interna
 import { Lazy } from '../../common/base/lazy.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
 import { NodeNetwork } from '../../common/network/node-network.ts';
+import type { RemovedMember } from '../group-coordinator/disconnected-members.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS } from '../metadata/metadata-image.ts';
@@ -9,6 +10,9 @@ import { supportsDirectoryAssignment } from '../metadata/record-versions.ts';
 import type { Persister } from '../share/persister.ts';
 import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
+import { buildDiagnostics } from './diagnostics/diagnostics.ts';
+import { ReplicaRecorders } from './diagnostics/replica-recorders.ts';
+import { shareListener } from './diagnostics/share-listener.ts';
 import { Groups } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
 import { compactionHistory } from './kraft/config-history.ts';
@@ -20,15 +24,12 @@ import { CoordinatorHost } from './partitions/coordinator-host.ts';
 import { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
 import { InternalTopicExpander } from './partitions/internal-topic-expander.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
+import type { ReplicaListener } from './partitions/partition.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
 import { Replication } from './partitions/replication/replication.ts';
 import { BrokerChannels } from './peers/broker-channel.ts';
 import { createEndOffsetsFetcher } from './peers/end-offsets.ts';
 import { createProducerIds } from './peers/producer-ids.ts';
-import { LeniencyTracker } from './requests/leniency-tracker.ts';
-import { MissedSubscriptions } from './requests/missed-subscriptions.ts';
-import { RejectedWrites } from './requests/rejections/rejected-writes.ts';
-import { RejectionTracker } from './requests/rejections/rejection-tracker.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
 import { TopicIdNames } from './requests/topic-id-names.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
@@ -86,13 +87,14 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
     lifecycle.configsChanged();
   });
   const monitoredContext = { ...context, fileSystem: logManager.fileSystem };
-  const replicaManager = buildReplicaManager(monitoredContext, logManager, network, kraft);
+  const replicas = new ReplicaRecorders(context, (): number => replicaManager.replicaCount);
+  const replicaManager = buildReplicaManager(monitoredContext, logManager, network, kraft, replicas.listener);
   const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
   // This listener comes first, so that a coordinator loads the restored markers.
   replicaManager.onLeadershipChange((partition, isLeader) => {
     if (isLeader) lostMarkers.ifInitialized?.restore(partition);
   });
-  const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager);
+  const features = buildFeatures(monitoredContext, listeners, network, kraft, replicaManager, logManager, replicas);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
   const publisher = new BrokerMetadataPublisher({
     nodeId,
@@ -111,7 +113,7 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
     if ([...logManager.logs()].some((log) => log.ongoingTransactions().length > 0)) lostMarkers.get().find();
     publisher.start(image);
     internalReplicas.start();
-    features.rejections.writes.start();
+    features.diagnostics.listener.onStarted();
   });
   directoryFailed.bind((directory) => {
     const { isFirst, path, directoryId, error } = directory;
@@ -132,6 +134,7 @@ function buildReplicaManager(
   logManager: LogManager,
   network: NodeNetwork,
   { channel, lifecycle, raft }: KraftComponents,
+  diagnostics: ReplicaListener,
 ) {
   const { nodeId, node, config, loader, image, clock, loggers, fileSystem } = context;
   const { interBrokerListenerName } = node;
@@ -147,6 +150,7 @@ function buildReplicaManager(
     ...common,
     fileSystem,
     replication,
+    diagnostics,
     replicaLagTimeMaxMs: config.number('replica.lag.time.max.ms'),
     minInsyncReplicas: (topic) => minInsyncReplicas.of(topic),
     wasCompacted: compactionHistory(raft),
@@ -165,6 +169,7 @@ function buildFeatures(
   { channel, lifecycle }: KraftComponents,
   replicaManager: ReplicaManager,
   { corruptionRegistry }: LogManager,
+  replicas: ReplicaRecorders,
 ) {
   const { nodeId, node, config, image, clock, logger } = context;
   const { purgatory } = replicaManager;
@@ -193,14 +198,19 @@ function buildFeatures(
   );
   const topicIdNames = new TopicIdNames(image);
   context.loader.addPublisher((_, changes) => topicIdNames.metadataChanged(changes));
-  const rejections = buildRejectionTracker(context, replicaManager, topicIdNames, brokers);
-  const onTimeout = rejections.transactionTimedOut.bind(rejections);
   const transactionChannels = {
     markerChannel: brokers.open('txn-markers'),
     verifierChannel: brokers.open('txn-verifier'),
   };
   const transactions = new Lazy(
-    () => new Transactions(context, { coordinators, replicaManager, producerIds, onTimeout, ...transactionChannels }),
+    () =>
+      new Transactions(context, {
+        coordinators,
+        replicaManager,
+        producerIds,
+        onTimeout: diagnostics.listener.onTransactionTimeout,
+        ...transactionChannels,
+      }),
   );
   const autoTopics = new AutoTopicCreationManager({ clock, logger, config, image, purgatory, channel });
   const internalReplicas = new InternalTopicExpander({ nodeId, clock, logger, config, image, channel });
@@ -209,20 +219,35 @@ function buildFeatures(
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
   const persister = persisterOf(shareState);
   const endOffsets = createEndOffsetsFetcher(brokers.open('share-lag'));
-  const leniencyTracker = new LeniencyTracker({ image, replicaManager, problems: listeners.problems });
   const removalListener = {
-    onRemoved: leniencyTracker.onMemberRemoved.bind(leniencyTracker),
-    onAlive: leniencyTracker.onRemovedMemberAlive.bind(leniencyTracker),
+    onRemoved: (member: RemovedMember): void => diagnostics.listener.onMemberRemoved(member),
+    onAlive: (member: RemovedMember): void => diagnostics.listener.onRemovedMemberAlive(member),
   };
   const groups = new Groups(context, { coordinators, persister, endOffsets, listeners, removalListener });
+  const diagnostics = buildDiagnostics(context, {
+    ...{ replicaManager, replicas, topicIdNames, groupHistories: groups.coordinator.events.histories },
+    channel: brokers.open('rejected-writes'),
+  });
+  listeners.diagnostics = diagnostics.listener;
+  context.loader.addPublisher((_, changes) => diagnostics.listener.onMetadataCommitted(changes));
   const deliveryOptions = {
-    recentTraffic: replicaManager.recentTraffic,
     buffers: listeners.memory.buffers,
     leaders: brokers.open('dead-letters'),
     includesPartialBatch: !context.leniencies.has('whole-batches'),
   };
   const shareDelivery = new Lazy(
-    () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...deliveryOptions }),
+    () =>
+      new ShareDelivery({
+        clock,
+        logger,
+        config,
+        image,
+        channel,
+        persister,
+        purgatory,
+        ...deliveryOptions,
+        diagnostics: shareListener(context, diagnostics),
+      }),
   );
   replicaManager.onLeadershipChange((partition, isLeader) => {
     // Stored state needs background processing, such as timing out an open transaction.
@@ -238,26 +263,8 @@ function buildFeatures(
     internalReplicas.close();
     brokers.close();
   };
-  const trackers = { leniencyTracker, rejections, missedSubscriptions: new MissedSubscriptions() };
   const topics = { topicIdNames, autoTopics, internalReplicas, coordinatorPartitions };
-  return { transactions, producerIds, ...topics, ...trackers, shareState, groups, shareDelivery, stopCoordinators };
-}
-
-function buildRejectionTracker(
-  context: NodeContext,
-  replicaManager: ReplicaManager,
-  topicIdNames: TopicIdNames,
-  brokers: BrokerChannels,
-) {
-  const { clock, image, fileSystem, loggers, loader } = context;
-  const writes = new RejectedWrites({
-    ...{ clock, image, fileSystem, replicaManager, logger: loggers.of('requests') },
-    directory: replicaManager.replication.stateDirectory,
-    channel: brokers.open('rejected-writes'),
-  });
-  const tracker = new RejectionTracker(context, { replicaManager, topicIdNames }, writes);
-  loader.addPublisher((_, changes) => tracker.metadataChanged(changes));
-  return tracker;
+  return { transactions, producerIds, ...topics, diagnostics, shareState, groups, shareDelivery, stopCoordinators };
 }
 
 function persisterOf(state: Lazy<ShareState>): Persister {

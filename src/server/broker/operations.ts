@@ -70,14 +70,13 @@ export function brokerOperations(
   isStopping: () => boolean,
 ): BrokerOperations {
   const { clock } = context;
-  const { listeners } = components;
   const coordinatorOps = coordinatorOperations(
     clock,
     components.groups.coordinator,
     components.transactions,
     components.shareDelivery,
   );
-  const staleMembers = new StaleMembers(clock, components.groups.coordinator, coordinatorOps);
+  const staleMembers = new StaleMembers(clock, components.groups, coordinatorOps);
   return {
     ...coordinatorOps,
     ...logOperations(context, components.replicaManager, components.logManager, components.coordinatorPartitions),
@@ -98,17 +97,10 @@ export function brokerOperations(
       faults.clear();
       for (const rule of rules) faults.registry.write(rule);
       faults.blockedClients.clear();
-      components.groups.coordinator.events.histories.clearHistory();
-      components.shareDelivery.ifInitialized?.consumedRanges.clearArchivedRecords();
-      listeners.closedConsumers.all = [];
-      // Turns pending warnings about behavior that Apache Kafka would reject into problems, so that they are cleared too.
-      components.leniencyTracker.resolvePending();
-      listeners.problems.clear();
-      components.rejections.clear();
+      components.diagnostics.clear();
       components.replicaManager.replication.dataLoss.clear();
-      for (const { deliveries, log } of components.replicaManager.partitions())
-        deliveries.testStartOffset = log.logStartOffset;
     },
-    clientProblems: () => listeners.problems.all().map(({ kind, message }) => ({ kind, sentence: message })),
+    clientProblems: () =>
+      components.diagnostics.problems.all().map(({ kind, message }) => ({ kind, sentence: message })),
   };
 }

@@ -2,8 +2,8 @@
 import { type SampleSeries, stepOf } from '../../common/base/metric-history.ts';
 import type { OffsetSlot } from '../group-coordinator/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
+import type { LeaderChange } from './diagnostics/recent-traffic.ts';
 import type { NodeComponents } from './node-components.ts';
-import type { LeaderChange } from './partitions/recent-traffic.ts';
 
 /** The first and the last step of a query. */
 export type StepRange = readonly [first: number, last: number];
@@ -50,9 +50,9 @@ export interface RecentView {
 
 export function recentView(
   image: MetadataReader,
-  { replicaManager, groups: { coordinator } }: NodeComponents,
+  { replicaManager, diagnostics, groups: { coordinator } }: NodeComponents,
 ): RecentView {
-  const { recentTraffic } = replicaManager;
+  const { recentTraffic } = diagnostics.replicas;
   const firstKnownStepOf = ({ firstKnownStep }: { readonly firstKnownStep: number }): number =>
     Math.max(firstKnownStep, stepOf(recentTraffic.startMs));
   return {
@@ -75,7 +75,7 @@ export function recentView(
       const replicas = (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
         const replica = replicaManager.get(topic, partition);
         if (replica === undefined) return [];
-        const [starts = [], ends = []] = histories.get(replica.recentOffsets) ?? [];
+        const [starts = [], ends = []] = histories.get(diagnostics.replicas.of(replica).recentOffsets) ?? [];
         const { logStartOffset, highWatermark } = replica.log;
         return {
           partition,

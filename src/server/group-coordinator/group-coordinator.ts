@@ -1,6 +1,7 @@
 import { collector } from '../../common/base/collector.ts';
 import { groupBy } from '../../common/base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
+import { isolateListener } from '../../common/base/isolate-listener.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { memoize } from '../../common/base/once-per-key.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
@@ -56,7 +57,7 @@ import {
   resolveTopics,
   withTopicIds,
 } from './offsets/fetch-request.ts';
-import { RecentCommits } from './offsets/recent-commits.ts';
+import { type CommitListener, RecentCommits } from './offsets/recent-commits.ts';
 import { commitInTransaction, type VerifyProducer } from './offsets/transactional-commit.ts';
 import { errorResponse, errorResponseWithMessage, withNullableProtocolName } from './responses.ts';
 import { GroupShard } from './shard.ts';
@@ -111,15 +112,17 @@ export class GroupCoordinator {
     const topicHashes = new TopicHashes(metadata);
     this.#options = options;
     this.events = new GroupEvents(options.clock, options.logger);
-    const recentCommits = new RecentCommits(options.clock);
-    this.recentCommits = recentCommits;
+    this.recentCommits = new RecentCommits(options.clock);
+    const commitListener = isolateListener<CommitListener>(options.logger, {
+      beforeCommit: (...commit) => this.recentCommits.beforeCommit(...commit),
+    });
     this.runtime = new CoordinatorRuntime({
       ...options,
       topic: OFFSETS_TOPIC,
       commitTimeoutMs: config.offsetsCommitTimeoutMs,
       messageMaxBytes: () => config.messageMaxBytes,
       createState: (services) =>
-        new GroupShard(services, { ...options, topicHashes, events: this.events, recentCommits }),
+        new GroupShard(services, { ...options, topicHashes, events: this.events, commitListener }),
     });
   }
 
@@ -136,7 +139,7 @@ export class GroupCoordinator {
   /** Deletes the offsets that groups committed for deleted topics, and removes these topics from share groups. */
   onTopicsDeleted(topics: readonly { readonly id: Uuid; readonly name: string }[]): void {
     const shards = [...this.runtime.activeStates];
-    for (const { name, id } of topics) this.events.histories.onTopicDeleted(name, id, groupsWithOffsets(shards, name));
+    for (const { name, id } of topics) this.events.listener.onTopicDeleted(name, id, groupsWithOffsets(shards, name));
     for (const shard of shards) {
       shard.writeNonAtomic([...tombstonesOfDeletedTopics(shard, topics), ...recordsWithoutDeletedTopics(shard)]);
     }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/base/clock.ts';
+import { isolateListener } from '../../common/base/isolate-listener.ts';
 import type { Logger } from '../../common/base/logger.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
 import { GroupHistories } from './group-history.ts';
@@ -38,6 +39,15 @@ type Details = Partial<Pick<GroupCoordinatorEvent, 'memberId' | 'clientId' | 'ge
   readonly replacedId?: string | null;
 };
 
+/** The part of the diagnostics listener that gets the events of the coordinator. */
+interface HistoryListener {
+  readonly onGroupEvent: (groupId: string, kind: GroupEventKind, text: string, details: Details) => void;
+  readonly onAwaitingRebalance: GroupHistories['recordAwaitingRebalance'];
+  readonly onCommit: GroupHistories['recordCommit'];
+  readonly onGroupRemoved: GroupHistories['remove'];
+  readonly onTopicDeleted: GroupHistories['onTopicDeleted'];
+}
+
 /** The number of events to retain, across all groups. */
 const MAX_EVENTS = 2000;
 /** Clients control these strings and lists, so they are truncated. */
@@ -50,7 +60,9 @@ const MAX_PARTITIONS = 50;
  * histories.
  */
 export class GroupEvents {
+  /** Only for the diagnostics. The coordinator writes through {@link listener}, and reads nothing. */
   readonly histories: GroupHistories;
+  readonly listener: HistoryListener;
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** A ring buffer: the event with number n is at n % MAX_EVENTS. */
@@ -61,6 +73,13 @@ export class GroupEvents {
     this.#clock = clock;
     this.#logger = logger;
     this.histories = new GroupHistories(clock);
+    this.listener = isolateListener<HistoryListener>(logger, {
+      onGroupEvent: (...event) => this.#record(...event),
+      onAwaitingRebalance: (...member) => this.histories.recordAwaitingRebalance(...member),
+      onCommit: (...commit) => this.histories.recordCommit(...commit),
+      onGroupRemoved: (groupId) => this.histories.remove(groupId),
+      onTopicDeleted: (...topic) => this.histories.onTopicDeleted(...topic),
+    });
   }
 
   /** Logs and records an event. The log line is `group GROUP TEXT` or `member MEMBER of group GROUP TEXT`. */
@@ -69,7 +88,7 @@ export class GroupEvents {
     this.#logger.info(
       memberId === null ? `group ${groupId} ${text}` : `member ${memberId} of group ${groupId} ${text}`,
     );
-    this.#record(groupId, kind, text, details);
+    this.listener.onGroupEvent(groupId, kind, text, details);
   }
 
   /** Logs and records that a member joins, possibly replacing a static member. */
@@ -88,7 +107,7 @@ export class GroupEvents {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
     const text = `has ${count === 0 ? 'no partitions' : pluralize(count, 'partition', String)}`;
     const { memberId, clientId } = member;
-    this.#record(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
+    this.listener.onGroupEvent(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
   }
 
   /** The retained events of a group with a number above `after`, oldest first. */

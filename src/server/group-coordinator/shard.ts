@@ -21,14 +21,14 @@ import { type DecodedGroupRecord, decodeRecord, valueVersion } from './group-rec
 import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expirationTombstones } from './offsets/expiry.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
-import type { RecentCommits } from './offsets/recent-commits.ts';
+import type { CommitListener } from './offsets/recent-commits.ts';
 import type { ShardContext } from './shard-context.ts';
 import type { GroupCoordinatorOptions, GroupMetadataView } from './types.ts';
 
 interface GroupShardOptions extends GroupCoordinatorOptions {
   readonly topicHashes: TopicHashes;
   readonly events: GroupEvents;
-  readonly recentCommits: RecentCommits;
+  readonly commitListener: CommitListener;
 }
 
 type OffsetRecord = Extract<DecodedGroupRecord, { kind: 'offsetCommit' }>;
@@ -68,7 +68,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.metadata = options.metadata;
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
-    this.offsets = new OffsetStore(options.recentCommits);
+    this.offsets = new OffsetStore(options.commitListener);
     this.disconnectedMembers =
       options.disconnectedMembers && new DisconnectedMembers(this, options.disconnectedMembers);
   }
@@ -115,7 +115,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
   }
 
   #dropHistoryIfDeleted(groupId: string | undefined): void {
-    if (groupId !== undefined && !this.groups.has(groupId)) this.events.histories.remove(groupId);
+    if (groupId !== undefined && !this.groups.has(groupId)) this.events.listener.onGroupRemoved(groupId);
   }
 
   // An offset commit without members creates a group that has only offsets.
@@ -162,7 +162,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.disconnectedMembers?.close();
     for (const group of this.groups.values()) {
       group.stop(this);
-      this.events.histories.remove(group.groupId);
+      this.events.listener.onGroupRemoved(group.groupId);
     }
   }
 }

@@ -12,10 +12,9 @@ import {
 } from '../../../src/common/protocol/messages/10-find-coordinator.ts';
 import type { Broker } from '../../../src/index.ts';
 import type { BrokerView, ConnectionView } from '../../../src/server/broker/broker-view.ts';
-import { checkAdvertisedAddress } from '../../../src/server/broker/handlers/metadata-problems.ts';
-import { ClientProblems } from '../../../src/server/broker/listeners/client-problems.ts';
+import { checkAdvertisedAddress } from '../../../src/server/broker/diagnostics/address-problems.ts';
+import { ClientProblems } from '../../../src/server/broker/diagnostics/problem-tracker.ts';
 import type { RequestContext } from '../../../src/server/broker/requests/request-context.ts';
-import type { BrokerServices } from '../../../src/server/broker/requests/services.ts';
 import { brokers } from '../../server/broker/harness.ts';
 import { ottla } from '../../support/ottla.ts';
 import { freePort } from '../../support/processes.ts';
@@ -131,8 +130,7 @@ test.each([
     const place = { localAddress: '192.0.2.1', localPort: 9092, remoteAddress: '192.0.2.2', listener: {} };
     const connection = { ...place, clientSoftwareName: 'unknown', connectedMs: 0 } as ConnectionView;
     const context = { connection, clientId: 'billing' } as RequestContext;
-    for (let i = 0; i < 9; i++)
-      checkAdvertisedAddress({ listeners: { problems } } as BrokerServices, context, { host, port: 9092 }, mustConnect);
+    for (let i = 0; i < 9; i++) checkAdvertisedAddress(problems, context, { host, port: 9092 }, mustConnect);
     const check = new AddressCheck({} as BrokerView, systemClock);
     expect(
       problems.all().some((problem) => check.isStuckAfterBootstrap(problem, end === 'stays' ? [connection] : [])),

@@ -1,7 +1,7 @@
 /** Goal: the log and the doctor say once what Kafka 4 does with an old client, with advice for its library. */
 import { expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
-import { ClientProblems } from '../../../src/server/broker/listeners/client-problems.ts';
+import { ClientProblems } from '../../../src/server/broker/diagnostics/problem-tracker.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { connectTo } from '../../support/raw-client.ts';
 

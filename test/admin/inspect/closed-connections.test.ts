@@ -1,7 +1,7 @@
 /** Goal: what happens on a connection while it closes gives a healthy group no warning. */
 import { expect, test } from 'vitest';
 import type { FetchHistoryView } from '../../../src/server/broker/diagnostics/consumption-view.ts';
-import { FetchHistory } from '../../../src/server/broker/listeners/fetch-history.ts';
+import { FetchHistory } from '../../../src/server/broker/diagnostics/fetch-history.ts';
 import { statusAt } from '../../e2e/scenarios/oracle.ts';
 import { type Moment, readRecording } from '../../e2e/scenarios/recording.ts';
 import { scenarioNamed } from '../../e2e/scenarios/table.ts';

@@ -323,7 +323,7 @@ test('the diagnostics see that an old consumer starts at the end, and count its 
   await connection.send(listOffsetsRequest, listOffsetsResponse, 0, { replicaId: -1, topics });
   await produceBatch(connection, 't', 0, ['a', 'b', 'c']);
   await fetch(connection, 0, 0);
-  const partition = node.internals.replicaManager.getOrThrow('t', 0);
+  const partition = node.internals.diagnostics.replicas.of(node.internals.replicaManager.getOrThrow('t', 0));
   expect(partition.deliveries.all).toMatchObject([{ isFromEnd: true, endOffset: 3 }]);
   expect(partition.recentOffsets.totals.recordsOut).toBe(3);
 });

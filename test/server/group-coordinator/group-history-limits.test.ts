@@ -2,11 +2,10 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/common/base/clock.ts';
 import type { Uuid } from '../../../src/common/base/uuid.ts';
-import {
-  ClosedConsumers,
-  FetchHistories,
-  MAX_TRACKED_PARTITIONS,
-} from '../../../src/server/broker/listeners/fetch-history.ts';
+import { FetchHistories, MAX_TRACKED_PARTITIONS } from '../../../src/server/broker/diagnostics/fetch-history.ts';
+import { FetchRecorder } from '../../../src/server/broker/diagnostics/fetch-recorder.ts';
+import type { ReplicaRecorders } from '../../../src/server/broker/diagnostics/replica-recorders.ts';
+import type { ConnectionInfo } from '../../../src/server/broker/listeners/connection-info.ts';
 import type { GroupEventKind } from '../../../src/server/group-coordinator/group-events.ts';
 import { GroupHistories } from '../../../src/server/group-coordinator/group-history.ts';
 
@@ -58,10 +57,13 @@ test('a connection keeps its first partitions, and the last 100 closed connectio
   const fetchHistories = new FetchHistories();
   for (let partition = 0; partition < 3000; partition++) fetchHistories.recordFetch(topicId, partition, 0, 0);
   expect([...fetchHistories.ofTopic(topicId)]).toHaveLength(MAX_TRACKED_PARTITIONS);
-  const closed = new ClosedConsumers();
-  for (let closedMs = 1; closedMs <= 300; closedMs++)
-    closed.add({ clientId: 'worker', remoteAddress: '127.0.0.1', clientSoftwareName: '', closedMs, fetchHistories });
-  expect([closed.all.length, closed.all[0]?.closedMs]).toEqual([100, 201]);
+  const fetches = new FetchRecorder(systemClock, {} as ReplicaRecorders);
+  for (let closedMs = 1; closedMs <= 300; closedMs++) {
+    const connection = { clientId: 'worker', closedMs } as ConnectionInfo;
+    fetches.onFetch(connection, false);
+    fetches.onClosed(connection);
+  }
+  expect([fetches.closedConsumers.length, fetches.closedConsumers[0]?.closedMs]).toEqual([100, 201]);
 });
 
 test('a restored member that leaves twice has one session', () => {

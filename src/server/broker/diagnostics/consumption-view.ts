@@ -15,15 +15,15 @@ import { recentOffsetChanges } from '../../group-coordinator/offsets/recent-comm
 import type { NodeContext } from '../config/node-context.ts';
 import type { FaultInjector } from '../faults/fault-injector.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { ConsumerConnection } from '../listeners/fetch-history.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { MissedSubscription, MissedSubscriptions } from '../requests/missed-subscriptions.ts';
-import type { RejectionSummary } from '../requests/rejections/rejection-counter.ts';
-import type { RejectionTracker } from '../requests/rejections/rejection-tracker.ts';
-import type { ShareConsumedRange } from '../share/consumed-ranges.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
+import type { ShareConsumedRange } from './consumed-ranges.ts';
 import { type DeliveryView, deliveriesOf, type ReplicaDeliveriesView } from './delivery-view.ts';
+import type { Diagnostics } from './diagnostics.ts';
+import type { ConsumerConnection } from './fetch-recorder.ts';
+import type { MissedSubscription } from './missed-subscriptions.ts';
+import type { RejectionSummary } from './rejections/rejection-counter.ts';
 
 export type { CommitSeries, DeliveryView, MemberSession, PartitionOwner, RejectionSummary, ReplicaDeliveriesView };
 
@@ -38,8 +38,7 @@ const ITEMS_PER_STEP = 100;
 
 interface DiagnosticsSources {
   readonly listeners: Listeners;
-  readonly rejections: RejectionTracker;
-  readonly missedSubscriptions: MissedSubscriptions;
+  readonly diagnostics: Diagnostics;
   readonly replicaManager: ReplicaManager;
   readonly groups: { readonly coordinator: GroupCoordinator };
   readonly shareDelivery: { readonly ifInitialized: ShareDelivery | undefined };
@@ -156,28 +155,26 @@ export function* collectDiagnostics(
       (groupId) => coordinatedGroup(components, groupId, connections, allowsControl),
       budget,
     )).flat(),
-    fetchHistories: fetchHistoriesOf(context, topics, components.listeners),
+    fetchHistories: fetchHistoriesOf(context, topics, components),
     deliveries: (yield* mapInSteps(
       topics,
-      (topic) => deliveriesOf(context, components.replicaManager, topic),
+      (topic) => deliveriesOf(context, components.replicaManager, components.diagnostics.replicas, topic),
       budget,
     )).flat(),
     owners: topics.length === 0 ? [] : histories.ownersOf(topicNames),
     endOffsetHistories: yield* endOffsetHistoryOf(context, components, endOffsetTopics, budget),
     shares: sharePartitionsOf(context, components, groupIds),
-    shareRanges: (components.shareDelivery.ifInitialized?.consumedRanges.of(new Set(groupIds)) ?? []).flatMap(
-      (range) => {
-        const topic = context.image.topicById(range.topicId)?.name;
-        return topic === undefined ? [] : { ...range, topic };
-      },
-    ),
+    shareRanges: components.diagnostics.shareRanges.of(new Set(groupIds)).flatMap((range) => {
+      const topic = context.image.topicById(range.topicId)?.name;
+      return topic === undefined ? [] : { ...range, topic };
+    }),
     recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
     blockedClients: [...faults.blockedClients.values()],
-    missedSubscriptions: components.missedSubscriptions.all.filter(({ existing }) =>
+    missedSubscriptions: components.diagnostics.missedSubscriptions.all.filter(({ existing }) =>
       existing.some((name) => topicNames.has(name)),
     ),
     rejections: includeRejections
-      ? components.rejections.all().filter((summary) => toleranceOf(summary) !== UNLIMITED_TOLERANCE)
+      ? components.diagnostics.rejections.all().filter((summary) => toleranceOf(summary) !== UNLIMITED_TOLERANCE)
       : [],
   };
 }
@@ -217,13 +214,14 @@ function coordinatedGroup(
 function fetchHistoriesOf(
   { image, node }: NodeContext,
   topics: readonly string[],
-  listeners: Listeners,
+  { listeners, diagnostics: { fetches } }: DiagnosticsSources,
 ): BrokerDiagnostics['fetchHistories'] {
   const found: (FetchHistoryView & TopicPartition)[] = [];
   const existing = topics.flatMap((name) => image.topic(name) ?? []);
   const namesById = new Map(existing.map(({ id, name }) => [id, name]));
   const add = (consumer: ConsumerConnection, fetched: ConnectionInfo['fetchedPartitions']): void => {
-    const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, fetchHistories } = consumer;
+    const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null } = consumer;
+    const fetchHistories = fetches.histories.get(consumer);
     if (fetchHistories === undefined || existing.length === 0) return;
     const inLastFetch = new Map<string | undefined, Set<number>>();
     for (const { topicName, partition } of fetched) getOrInsert(inLastFetch, topicName, () => new Set()).add(partition);
@@ -246,22 +244,22 @@ function fetchHistoriesOf(
     }
   };
   for (const { info } of listeners.connections()) add(info, info.fetchedPartitions);
-  for (const consumer of listeners.closedConsumers.all) add(consumer, []);
+  for (const consumer of fetches.closedConsumers) add(consumer, []);
   return found;
 }
 
 function* endOffsetHistoryOf(
   { clock, image }: NodeContext,
-  { replicaManager }: DiagnosticsSources,
+  { replicaManager, diagnostics: { replicas } }: DiagnosticsSources,
   topics: readonly string[],
   budget: StepBudget,
 ): Steps<BrokerDiagnostics['endOffsetHistories']> {
-  const { recentTraffic } = replicaManager;
+  const { recentTraffic } = replicas;
   const nowMs = clock.nowMs();
   const leaders = topics.flatMap((topic) =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
       const replica = replicaManager.get(topic, partition);
-      return replica?.isLeader ? replica : [];
+      return replica?.isLeader ? { topic, partition, recentOffsets: replicas.of(replica).recentOffsets } : [];
     }),
   );
   if (leaders.length === 0) return [];
@@ -297,7 +295,7 @@ function sharePartitionsOf({ clock, image }: NodeContext, components: Diagnostic
         ?.leadersOf(groupId)
         .filter(({ sharePartition }) => sharePartition !== undefined) ?? [];
     if (loaded.length === 0) return [];
-    const progress = components.replicaManager.recentTraffic.shares.read(
+    const progress = components.diagnostics.replicas.recentTraffic.shares.read(
       step - SHARE_IDLE_STEPS,
       step,
       (it) => it.groupId === groupId,

@@ -3,8 +3,9 @@
  * times are wall-clock.
  */
 import type { NodeContext } from '../config/node-context.ts';
-import type { Deliveries, Delivery } from '../partitions/deliveries.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { Deliveries, Delivery } from './deliveries.ts';
+import type { ReplicaRecorders } from './replica-recorders.ts';
 
 export interface DeliveryView extends Omit<Delivery, 'recipient' | 'nextOffset'> {
   readonly nodeId: number;
@@ -27,13 +28,15 @@ export interface ReplicaDeliveriesView
 
 export function deliveriesOf(
   { image, node }: NodeContext,
-  replicas: ReplicaManager,
+  replicaManager: ReplicaManager,
+  recorders: ReplicaRecorders,
   topic: string,
 ): ReplicaDeliveriesView[] {
   const { nodeId } = node;
   return (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
-    const deliveries = replicas.get(topic, partition)?.deliveries;
-    if (deliveries === undefined) return [];
+    const replica = replicaManager.get(topic, partition);
+    if (replica === undefined) return [];
+    const { deliveries } = recorders.of(replica);
     const recipients = deliveries.all.map(({ recipient }) => recipient);
     const all = deliveries.all.map((delivery): DeliveryView => {
       const { recipient, firstOffset, endOffset, firstMs, logStartOffset, isFromEnd, responseOffset, sentMs } =

@@ -165,7 +165,7 @@ export class FaultedRequest {
     rule.releaseCallbacks.add(release);
   }
 
-  /** The tracker of rejected writes needs all batches of a Produce request, in memory that is not reused. */
+  /** The first-batch guard and the diagnostics need all batches of a Produce request, in memory that is not reused. */
   #redecodeProduceBody(): void {
     const { handler, context } = this.#options;
     if (handler.name === 'Produce') handler.decode(this.#reader(), context);

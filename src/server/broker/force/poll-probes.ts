@@ -6,6 +6,7 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { findGroup } from '../../group-coordinator/forced.ts';
 import type { GroupCoordinator, HeartbeatInfo } from '../../group-coordinator/group-coordinator.ts';
+import type { Groups } from '../groups/groups.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
 
 /**
@@ -15,9 +16,6 @@ import type { CoordinatorOperations } from './coordinator-operations.ts';
  * - `unaskable`: this group cannot be probed.
  */
 export type PollStatus = 'polled' | 'unpolled' | 'unasked' | 'unaskable';
-
-/** Common clients send heartbeats more often than this. */
-const MAX_HEARTBEAT_GAP_MS = 15_000;
 
 interface Probe {
   readonly memberIds: readonly string[];
@@ -29,12 +27,14 @@ interface Probe {
 export class PollProbes {
   readonly #clock: Clock;
   readonly #coordinator: GroupCoordinator;
+  readonly #heartbeats: Groups['heartbeats'];
   readonly #operations: Pick<CoordinatorOperations, 'expireMember' | 'rebalance'>;
   readonly #probes = new Map<string, Probe>();
 
-  constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
+  constructor(clock: Clock, { coordinator, heartbeats }: Groups, operations: CoordinatorOperations) {
     this.#clock = clock;
     this.#coordinator = coordinator;
+    this.#heartbeats = heartbeats;
     this.#operations = operations;
   }
 
@@ -51,7 +51,7 @@ export class PollProbes {
       if (type === 'classic' && state === 'Stable') probe.stage = 'completed';
       return probe.stage === 'completed' ? 'polled' : 'unpolled';
     }
-    if (!this.#hasRecentHeartbeat(groupId, memberIds)) return 'unpolled';
+    if (!memberIds.some((id) => this.#heartbeats.has(groupId, id))) return 'unpolled';
     // Other members must not be disturbed. With the consumer protocol, only a single member is sure to get partitions again.
     const canProbe = type === 'classic' || (type === 'consumer' && members.size === 1);
     if (!canProbe || members.size !== memberIds.length) return 'unaskable';
@@ -63,15 +63,6 @@ export class PollProbes {
 
   remove(groupId: string): void {
     this.#probes.delete(groupId);
-  }
-
-  #hasRecentHeartbeat(groupId: string, memberIds: readonly string[]): boolean {
-    const sinceMs = this.#clock.nowMs() - MAX_HEARTBEAT_GAP_MS;
-    const { sessions } = this.#coordinator.events.histories.historyOf(groupId);
-    return sessions.some(
-      ({ memberId, end, closedMs, lastHeartbeatMs }) =>
-        memberIds.includes(memberId) && end === null && closedMs === null && lastHeartbeatMs > sinceMs,
-    );
   }
 
   #beforeHeartbeat({ groupId, memberId, memberEpoch, topicPartitions }: HeartbeatInfo): void {

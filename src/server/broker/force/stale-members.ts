@@ -9,6 +9,7 @@ import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import { findGroup, membersOf } from '../../group-coordinator/forced.ts';
 import type { GroupCoordinator, JoinInfo } from '../../group-coordinator/group-coordinator.ts';
+import type { Groups } from '../groups/groups.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
 import { PollProbes, type PollStatus } from './poll-probes.ts';
 
@@ -65,9 +66,9 @@ export class StaleMembers {
   /** The connections of evicted classic-protocol members, which get a new id when they rejoin. */
   readonly #evictedClients = new WeakSet<object>();
 
-  constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
-    this.#probes = new PollProbes(clock, coordinator, operations);
-    this.#coordinator = coordinator;
+  constructor(clock: Clock, groups: Groups, operations: CoordinatorOperations) {
+    this.#probes = new PollProbes(clock, groups, operations);
+    this.#coordinator = groups.coordinator;
     this.#expireMember = operations.expireMember;
   }
 

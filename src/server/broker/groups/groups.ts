@@ -10,6 +10,7 @@ import type { NodeContext } from '../config/node-context.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { CoordinatorHost } from '../partitions/coordinator-host.ts';
 import { groupCoordinatorConfig } from './coordinator-config.ts';
+import { RecentHeartbeats } from './recent-heartbeats.ts';
 import { RunningClients } from './running-clients.ts';
 
 export interface GroupsDependencies {
@@ -23,6 +24,7 @@ export interface GroupsDependencies {
 /** The group coordinator of this broker. It gets its configuration and the changes of the metadata from here. */
 export class Groups {
   readonly coordinator: GroupCoordinator;
+  readonly heartbeats: RecentHeartbeats;
   readonly #metadata: ImageView;
 
   constructor(
@@ -30,6 +32,7 @@ export class Groups {
     { coordinators, persister, endOffsets, listeners, removalListener }: GroupsDependencies,
   ) {
     this.#metadata = new ImageView(loader);
+    this.heartbeats = new RecentHeartbeats(clock);
     const clients = new RunningClients(() => listeners.connections());
     listeners.onConnectionClosed = (connection) => clients.onClosed(connection);
     this.coordinator = new GroupCoordinator({

@@ -141,7 +141,7 @@ function transactionProducerOf(request: ProduceRequest, access: Access): Transac
 }
 
 /**
- * Rejected records are tracked when the response is sent. If that is delayed, the request buffer has been reused by
+ * Rejected batches are read again when the response is sent. If that is delayed, the request buffer has been reused by
  * then.
  */
 function copyRecords({ topicData }: ProduceRequest): void {
@@ -316,17 +316,10 @@ class ProduceCall {
       Object.assign(response, this.#errorResponse(partition.topic, partition.partition, error));
       if (ERRORS_WITHOUT_LOG_START.has(response.errorCode ?? 0)) return;
       response.logStartOffset = partition.log.logStartOffset;
-      partition.traffic.failedAppends++;
+      partition.count('failedAppends');
       return;
     }
-    if (result.sizeBytes > 0) {
-      this.#services.replicaManager.producerHistory.record(
-        partition,
-        result.baseOffset,
-        result.lastOffset + 1,
-        this.#context,
-      );
-    }
+    if (result.sizeBytes > 0) this.#services.diagnostics.onProduced(this.#context, partition, result);
     response.baseOffset = result.baseOffset;
     response.logAppendTimeMs = result.logAppendTimeMs;
     response.logStartOffset = result.logStartOffset;

@@ -5,7 +5,6 @@
  * LEADER_NOT_AVAILABLE. v0 returns the boundaries of segments instead.
  */
 
-import { classifyClient } from '../../../common/base/client-ids.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { PartitionSet } from '../../../common/base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
@@ -111,8 +110,8 @@ function findOffset(
   const requireLeader = request.replicaId !== DEBUGGING_CONSUMER;
   const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
   const recordLookup = (offset: number | undefined): void => {
-    if (offset !== undefined && timestamp === LATEST_TIMESTAMP && classifyClient(context.clientId) !== 'internal')
-      partition.deliveries.recordEndOffsetLookup(context.clientId, offset);
+    if (offset !== undefined && timestamp === LATEST_TIMESTAMP)
+      services.diagnostics.onEndOffsetLookup(context.clientId, partition, offset);
   };
   if (maxNumOffsets !== undefined) {
     const log = partition.localLogOrThrow(currentLeaderEpoch, requireLeader);

@@ -26,7 +26,6 @@ import { defineHandler } from '../requests/handler.ts';
 import { AUTHORIZED_OPERATIONS_OMITTED, checkedByHandler, partitionBy } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { recordAddressProblems } from './metadata-problems.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 type TopicResponse = NonNullable<MetadataResponseInput['topics']>[number];
@@ -64,28 +63,18 @@ export const metadata = defineHandler({
   handle(services, request, context, reply) {
     validate(request, context.apiVersion);
     const call = new MetadataCall(services, request, context);
-    const respond = (): void => {
-      const response = call.response();
-      recordAddressProblems(services, context, response);
-      if (!request.allowAutoTopicCreation && request.topics !== null)
-        services.monitoring.missedSubscriptions.record(context.connection, context.clientId, response, services.clock);
-      reply(response);
-    };
     const isWithinQuota = () => context.quotaMeter?.tryRecordMutation(services.config.number('num.partitions')) ?? true;
     const toCreate = call.topicsToCreate().filter(isWithinQuota);
+    const respond = (): void => {
+      const response = call.response();
+      services.diagnostics.onMetadata(context, request, response, toCreate);
+      reply(response);
+    };
     // A leniency is an optional deviation in which ottla is more tolerant than Kafka.
-    const { autoTopics, image, leniencies } = services;
-    const { leniencyTracker } = services.monitoring;
-    if (toCreate.length === 0) {
-      leniencyTracker.onTopicsRequested(request.topics ?? []);
-      respond();
-    } else if (leniencies.has('new-topic')) {
-      autoTopics.create(toCreate, context.channel, () => {
-        const created = toCreate.filter((name) => image.topic(name) !== undefined);
-        leniencyTracker.onTopicsCreated(context, created);
-        respond();
-      });
-    } else {
+    const { autoTopics, leniencies } = services;
+    if (toCreate.length === 0) respond();
+    else if (leniencies.has('new-topic')) autoTopics.create(toCreate, context.channel, respond);
+    else {
       respond();
       autoTopics.createMissing(toCreate);
     }

@@ -20,10 +20,10 @@ export const offsetCommit = defineHandler({
   handle(services, request, context, reply) {
     if (request.generationIdOrMemberEpoch < 0) {
       context.connection.committedGroupId = request.groupId;
-      services.groups.events.histories.recordStandaloneCommitter(request.groupId, context.connection);
+      services.diagnostics.onStandaloneCommit(request.groupId, context.connection);
     }
     services.groups.commitOffsets(request, context, reply, () =>
-      services.monitoring.leniencyTracker.onCommitSplit(context, request.groupId),
+      services.diagnostics.onCommitSplit(context, request.groupId),
     );
   },
   errorResponse: (error, request) => ({

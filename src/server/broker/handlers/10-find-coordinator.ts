@@ -7,7 +7,6 @@
  * get INVALID_REQUEST.
  */
 
-import { isOttlaClient } from '../../../common/base/client-ids.ts';
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../../common/base/internal-topics.ts';
 import { coordinatorPartition } from '../../../common/base/java/hash.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
@@ -23,7 +22,6 @@ import { defineHandler } from '../requests/handler.ts';
 import { checkedByHandler } from '../requests/permissions.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { checkAdvertisedAddress } from './metadata-problems.ts';
 
 const FIRST_BATCHED_VERSION = 4;
 const FIRST_VERSION_WITH_SHARE_GROUPS = 6;
@@ -107,8 +105,7 @@ function coordinatorOf(
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const isOneKey = request.coordinatorKeys.length <= 1;
-  if (leader === services.nodeId && isOneKey && !isOttlaClient(context.clientId))
-    checkAdvertisedAddress(services, context, node, false);
+  if (leader === services.nodeId && isOneKey) services.diagnostics.onCoordinatorFound(context, node);
   return { errorCode: ErrorCode.NONE, nodeId: node.nodeId, host: node.host, port: node.port };
 }
 

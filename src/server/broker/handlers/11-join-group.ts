@@ -21,15 +21,15 @@ export const joinGroup = defineHandler({
   permissions: [onGroup('READ'), checkedByHandler('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId } = request;
-    const { histories } = services.groups.events;
     context.connection.groupId = groupId;
     services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
     services.groups.joinGroup(request, context, (response) => {
       if (response.memberId) context.connection.memberId = response.memberId;
-      histories.recordHeartbeat(groupId, response.memberId ?? '', context.connection, false);
+      if (!response.errorCode) services.heartbeats.record(groupId, response.memberId ?? '', context.connection);
+      services.diagnostics.onHeartbeat(groupId, response.memberId ?? '', context.connection, false);
       reply(response);
     });
-    histories.recordJoinRequest(groupId, request.memberId, context.connection);
+    services.diagnostics.onJoinRequest(groupId, request.memberId, context.connection);
   },
   errorResponse: (error, _request, { apiVersion }) => ({
     errorCode: error.code,

@@ -7,6 +7,7 @@
 import { heartbeatRequest, heartbeatResponse } from '../../../common/protocol/messages/12-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onGroup } from '../requests/permissions.ts';
+import { recordHeartbeat } from './heartbeats.ts';
 
 export const heartbeat = defineHandler({
   request: heartbeatRequest,
@@ -19,12 +20,7 @@ export const heartbeat = defineHandler({
     context.connection.groupId = groupId;
     services.groups.beforeHeartbeat?.(request);
     services.groups.heartbeat(request, context, (response) => {
-      services.groups.events.histories.recordHeartbeat(
-        groupId,
-        request.memberId,
-        context.connection,
-        !response.errorCode,
-      );
+      recordHeartbeat(services, context, request, response);
       reply(response);
     });
   },

@@ -17,13 +17,14 @@ export const saslHandshake = defineHandler({
   versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   permissions: [],
-  handle({ listeners }, { mechanism }, { connection, clientId, apiVersion }, reply) {
+  handle({ diagnostics }, { mechanism }, { connection, clientId, apiVersion }, reply) {
     const { saslSession } = connection;
     if (saslSession === undefined) {
       const describe = () =>
         'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client';
       // `needless-login`: SASL on a listener without it. ottla's own protocol probe does that on purpose.
-      if (clientId !== PROBE_ID) listeners.problems.record('needless-login', connection, clientId, describe);
+      if (clientId !== PROBE_ID)
+        diagnostics.onClientProblem({ kind: 'needless-login', client: connection, clientId, describe });
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
     saslSession.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);

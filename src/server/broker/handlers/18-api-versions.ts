@@ -75,13 +75,14 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     const found = isSameCluster ? `node ${services.nodeId}` : `cluster ${services.clusterId}`;
     return `expects ${expected} at this address, but reached ${found}; two brokers share an address, or a port is forwarded to the wrong one`;
   };
-  const problem = services.listeners.problems.record(
-    'other-broker-expected',
-    context.connection,
-    context.clientId,
+  services.diagnostics.onClientProblem({
+    kind: 'other-broker-expected',
+    client: context.connection,
+    clientId: context.clientId,
     describe,
-  );
-  if (problem.count === 1) services.logger.warn(problem.message);
+    logger: services.logger,
+    isAlwaysLogged: true,
+  });
   throw new KafkaError('REBOOTSTRAP_REQUIRED');
 }
 

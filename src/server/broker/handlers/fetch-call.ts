@@ -1,13 +1,10 @@
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
-import { classifyClient } from '../../../common/base/client-ids.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { ErrorCode, errorCodeOf } from '../../../common/protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../../common/protocol/messages/01-fetch.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
-import { type FetchHistories, fetchHistoriesOf, MAX_TRACKED_PARTITIONS } from '../listeners/fetch-history.ts';
 import type { IdleFetchSet } from '../partitions/idle-fetches.ts';
 import type { FetchIsolation, Partition } from '../partitions/partition.ts';
-import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { DEBUGGING_REPLICA_ID, isRepairClient, throwIfSkipped } from '../partitions/replication/replica-reader.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
 import { isCleanerClient, syncedHighWatermark } from '../partitions/replication/replicated-offsets.ts';
@@ -36,6 +33,8 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 const FIRST_VERSION_WITH_REPLICA_STATE = 15;
 const FIRST_VERSION_WITH_LEADER = 16;
 const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
+/** A connection keeps no longer list of its fetched partitions, or idle clients would hold too much memory. */
+const MAX_FETCHED_PARTITIONS = 1000;
 /** A larger response may be deferred to a later event loop iteration. */
 const LARGE_RESPONSE_BYTES = 64 * 1024;
 /** The maximum response size while other requests are queued for a time slice. */
@@ -44,7 +43,10 @@ export const MAX_BYTES_PER_SLICE = 1024 * 1024;
 export type FetchServices = Pick<
   BrokerServices,
   'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch' | 'leniencies'
-> & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'scheduler'> };
+> & {
+  readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'scheduler'>;
+  readonly diagnostics: Pick<BrokerServices['diagnostics'], 'onFetch' | 'onPartitionFetched' | 'onRecordsSent'>;
+};
 
 /** Serves one Fetch request: reads, waits if there is too little data, reads again, responds. */
 export class FetchCall {
@@ -61,8 +63,6 @@ export class FetchCall {
   readonly #isCleaner: boolean;
   /** True when another broker reads records to repair its replica. */
   readonly #isRepair: boolean;
-  /** Undefined for a follower, and for ottla's own clients. */
-  readonly #fetchHistories: FetchHistories | undefined;
   readonly #messageSets: MessageSetFetch | undefined;
   readonly #leaderHints = new LeaderHints();
   /**
@@ -98,10 +98,7 @@ export class FetchCall {
         ? 'lastStableOffset'
         : 'highWatermark';
     if (this.#isFollower && context.quotaMeter !== undefined) context.quotaMeter.isExempt = true;
-    this.#fetchHistories = this.#isFollower
-      ? undefined
-      : fetchHistoriesOf(context.connection, this.#isolation === 'lastStableOffset');
-    if (this.#fetchHistories !== undefined) this.#fetchHistories.lastFetchMs = services.clock.nowMs();
+    if (!this.#isFollower) services.diagnostics.onFetch(context.connection, this.#isolation === 'lastStableOffset');
     this.#requireLeader =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<LogReadResult>(
@@ -180,7 +177,7 @@ export class FetchCall {
       else this.#toRead.push(requested);
     }
     if (!this.#isFollower && this.#erroneous.length > 1) this.#erroneous.sort(unknownIdsFirst);
-    this.#context.connection.fetchedPartitions = partitions.size <= MAX_TRACKED_PARTITIONS ? partitions : [];
+    this.#context.connection.fetchedPartitions = partitions.size <= MAX_FETCHED_PARTITIONS ? partitions : [];
     if (this.#erroneous.length === partitions.size) {
       this.#respond([]);
       return;
@@ -320,8 +317,11 @@ export class FetchCall {
       if (usesTopicId && partition.topicId !== requested.topicId) throw new KafkaError('INCONSISTENT_TOPIC_ID');
       partition.localLogOrThrow(requested.currentLeaderEpoch, this.#requireLeader);
       const preferred = this.#preferredReplica(partition, requested.fetchOffset);
-      if (preferred !== undefined) return preferredReplicaResult(requested, partition, preferred, this.#fetchHistories);
       const { fetchOffset, lastFetchedEpoch, maxBytes } = requested;
+      if (preferred !== undefined) {
+        this.#services.diagnostics.onPartitionFetched(this.#context.connection, partition, fetchOffset, true);
+        return preferredReplicaResult(requested, partition, preferred);
+      }
       const isThrottled = this.#isThrottled(partition);
       const limit = isThrottled ? 0 : Math.min(maxBytes, bytesLeft);
       const follower = this.#isFollower
@@ -344,15 +344,8 @@ export class FetchCall {
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }
-      if (updatesFollower && this.#fetchHistories !== undefined) {
-        this.#fetchHistories.recordFetch(
-          partition.topicId,
-          partition.partition,
-          fetchOffset,
-          this.#fetchHistories.lastFetchMs,
-        );
-        partition.deliveries.recordFetch(this.#fetchHistories.recipient, fetchOffset);
-      }
+      if (updatesFollower && !this.#isFollower)
+        this.#services.diagnostics.onPartitionFetched(this.#context.connection, partition, fetchOffset, false);
       return this.#toResult(requested, partition, read);
     } catch (error) {
       return this.#readErrorResult(requested, error);
@@ -446,8 +439,7 @@ export class FetchCall {
     const { apiVersion } = this.#context;
     let code = errorCodeOf(error);
     if (!(error instanceof KafkaError)) {
-      const partition = this.#services.replicaManager.get(requested.topicName ?? '', requested.partition);
-      if (partition !== undefined) partition.traffic.failedReads++;
+      this.#services.replicaManager.get(requested.topicName ?? '', requested.partition)?.count('failedReads');
       this.#services.logger.error(`reading ${requested.topicName}-${requested.partition} failed`, error);
     }
     // Old clients do not know KAFKA_STORAGE_ERROR and would not retry.
@@ -470,20 +462,12 @@ export class FetchCall {
     }
   }
 
-  #recordConsumption(results: readonly LogReadResult[]): void {
-    const { replicaManager, clock } = this.#services;
-    for (const { request, recordsSizeBytes, chunks, recordCount, nextOffset = request.fetchOffset } of results) {
-      if (recordsSizeBytes === 0) continue;
-      const partition = replicaManager.get(request.topicName ?? '', request.partition);
-      if (partition === undefined) continue;
-      partition.traffic.bytesOut += recordsSizeBytes;
-      const nowMs = clock.nowMs();
-      this.#fetchHistories?.find(partition.topicId, partition.partition)?.recordResponse(nextOffset, nowMs);
-      if (this.#fetchHistories)
-        partition.deliveries.recordResponse(this.#fetchHistories.recipient, request.fetchOffset, nextOffset);
-      // Fetches by ottla's web UI and tools do not count as application traffic.
-      if (classifyClient(this.#context.clientId) !== 'internal')
-        partition.recordConsumed(recordCount ?? recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
+  #reportRecordsSent(results: readonly LogReadResult[]): void {
+    const { replicaManager, diagnostics } = this.#services;
+    for (const result of results) {
+      if (result.recordsSizeBytes === 0) continue;
+      const partition = replicaManager.get(result.request.topicName ?? '', result.request.partition);
+      if (partition !== undefined) diagnostics.onRecordsSent(this.#context, partition, result);
     }
   }
 
@@ -504,7 +488,7 @@ export class FetchCall {
     const all = this.#erroneous.length === 0 ? results : [...results, ...this.#erroneous];
     const { error, sessionId, results: toSend } = this.#session.respond(all);
     if (this.#isFollower) this.#recordReplicationQuota(toSend);
-    else this.#recordConsumption(toSend);
+    else this.#reportRecordsSent(toSend);
     this.#reply({
       errorCode: error === undefined ? 0 : ErrorCode[error],
       sessionId,

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import type { FetchResponseInput } from '../../../common/protocol/messages/01-fetch.ts';
-import type { FetchHistories } from '../listeners/fetch-history.ts';
 import type { Partition } from '../partitions/partition.ts';
+import type { SentRecords } from '../requests/diagnostics-listener.ts';
 import type { CachedPartition } from '../requests/fetch-partitions.ts';
 import type { FetchPartitionResult } from '../requests/fetch-session.ts';
 
@@ -9,12 +9,7 @@ type TopicResponse = NonNullable<FetchResponseInput['responses']>[number];
 type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 
 /** The result of a fetch for one partition. */
-export interface LogReadResult extends FetchPartitionResult {
-  readonly chunks: readonly Buffer[];
-  /** Only for a message set, which has no batch headers with counts. */
-  readonly recordCount?: number | undefined;
-  /** The offset after the last whole batch; missing with an error. */
-  readonly nextOffset?: number;
+export interface LogReadResult extends FetchPartitionResult, Omit<SentRecords, 'request'> {
   readonly response: PartitionResponse;
 }
 
@@ -58,10 +53,7 @@ export function preferredReplicaResult(
   requested: CachedPartition,
   partition: Partition,
   preferredReadReplica: number,
-  fetchHistories: FetchHistories | undefined,
 ): LogReadResult {
-  // Only the leader knows whether the consumer has started at the end.
-  if (fetchHistories !== undefined) partition.deliveries.recordFetch(fetchHistories.recipient, requested.fetchOffset);
   const { highWatermark, lastStableOffset, logStartOffset } = partition.log;
   return {
     request: requested,

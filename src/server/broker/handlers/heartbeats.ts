@@ -1,21 +1,20 @@
+import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
-/**
- * Records the heartbeat of a consumer, share or streams group member for consumption tracking. A negative epoch means
- * that the member is leaving.
- */
+/** Records the heartbeat of a member of any type of group. A negative epoch means that the member is leaving. */
 export function recordHeartbeat(
-  { groups }: Pick<BrokerServices, 'groups'>,
+  { heartbeats, diagnostics }: BrokerServices,
   { connection }: RequestContext,
-  request: { readonly groupId: string; readonly memberId: string; readonly memberEpoch: number },
+  {
+    groupId,
+    memberId,
+    memberEpoch = 0,
+  }: { readonly groupId: string; readonly memberId: string; readonly memberEpoch?: number },
   response: { readonly errorCode?: number | undefined; readonly memberId?: string | null | undefined },
 ): void {
-  const isAccepted = !response.errorCode && request.memberEpoch >= 0;
-  groups.events.histories.recordHeartbeat(
-    request.groupId,
-    response.memberId || request.memberId,
-    connection,
-    isAccepted,
-  );
+  const id = response.memberId || memberId;
+  const isAccepted = !response.errorCode && memberEpoch >= 0;
+  if (isAccepted || response.errorCode === ErrorCode.REBALANCE_IN_PROGRESS) heartbeats.record(groupId, id, connection);
+  diagnostics.onHeartbeat(groupId, id, connection, isAccepted);
 }

@@ -82,13 +82,17 @@ export class MessageSetFetch {
 
   /** Kafka has no error for this, so the consumer just gets no records. */
   #reportLargeBatch(partition: Partition, sizeBytes: number, maxBytes: number): void {
-    const { listeners, logger } = this.#services;
+    const { diagnostics, logger } = this.#services;
     const { connection, clientId, apiVersion } = this.#context;
     const describe = () =>
       `is stuck in ${partition} at a batch of ${sizeBytes} bytes, because Fetch version ${apiVersion} gets none above its fetch size of ${maxBytes}. Raise that size`;
-    listeners.problems.log(
+    diagnostics.onClientProblem({
+      kind: 'old-client',
+      client: connection,
+      clientId,
+      describe,
+      subject: { topic: partition.topic },
       logger,
-      listeners.problems.record('old-client', connection, clientId, describe, { topic: partition.topic }),
-    );
+    });
   }
 }

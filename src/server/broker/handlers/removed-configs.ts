@@ -7,7 +7,7 @@ import type { BrokerServices } from '../requests/services.ts';
 
 /** @param configs the changes of one topic, which the controller has accepted */
 export function reportRemovedConfigs(
-  { listeners, monitoring }: BrokerServices,
+  { diagnostics, monitoring }: BrokerServices,
   context: RequestContext,
   configs: AlteredResource['configs'],
 ): void {
@@ -21,7 +21,7 @@ export function reportRemovedConfigs(
     : context.connection;
   const [noun, pronoun] = names.length === 1 ? ['config', 'it'] : ['configs', 'them'];
   const successors = '; message.timestamp.before.max.ms and message.timestamp.after.max.ms limit timestamps';
-  listeners.problems.reportRemovedFeature(monitoring.loggers.of('requests'), client, context.clientId, {
+  diagnostics.onRemovedFeature(monitoring.loggers.of('requests'), client, context.clientId, {
     id: 'topic-config',
     describe: () => ({
       action: `sets the topic ${noun} ${names.join(', ')}`,

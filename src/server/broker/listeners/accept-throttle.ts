@@ -5,7 +5,7 @@ import type { ClientQuotas } from '../../../common/security/quotas/client-quotas
 import { recordAndGetThrottleTimeMs, recordThrottle } from '../../../common/security/quotas/quota-table.ts';
 import { type QuotaUsage, SampledRate } from '../../../common/security/quotas/rates.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
-import type { ClientProblems } from './client-problems.ts';
+import type { ProblemListener } from './client-problems.ts';
 import type { AcceptedStream } from './tcp-server.ts';
 import { recordThrottledClient } from './throttled-clients.ts';
 
@@ -23,7 +23,7 @@ export interface AcceptThrottleOptions {
   readonly nodeRate: QuotaUsage | undefined;
   readonly clientQuotas: ClientQuotas;
   readonly config: BrokerConfig;
-  readonly problems: ClientProblems;
+  readonly problems: ProblemListener;
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -1,7 +1,6 @@
 import type { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
-import type { FetchHistories } from './fetch-history.ts';
 import type { RejectedSequences } from './rejected-sequences.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
@@ -47,8 +46,6 @@ export interface ConnectionInfo {
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
   fetchedPartitions: Iterable<FetchedPartition>;
-  /** The offsets from which an application fetches; undefined before its first fetch. */
-  fetchHistories?: FetchHistories | undefined;
   /** Undefined before the first Produce error that may be retried. */
   rejectedSequences?: RejectedSequences | undefined;
   /** The group for which the client has last committed offsets without being a member. */

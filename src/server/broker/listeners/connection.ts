@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Logger } from '../../../common/base/logger.ts';
-import { type ClientProblems, ReportedProblemError } from './client-problems.ts';
+import { formatClient, type ProblemListener, ReportedProblemError } from './client-problems.ts';
 import type { ConnectionInfo, PeerChannel, ResponseSink } from './connection-info.ts';
 import {
   FrameReader,
@@ -66,7 +66,7 @@ export interface ServerConnectionOptions {
   readonly httpAcceptor: () => HttpAcceptorFunction | undefined;
   /** Responds to a ZooKeeper health check; undefined disconnects the client. */
   readonly fourLetterResponse?: (command: string) => string | undefined;
-  readonly problems: ClientProblems;
+  readonly problems: ProblemListener;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onClosed: (connection: ServerConnection) => void;
@@ -250,7 +250,13 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
     const describe = () =>
       `is disconnected, because it sent a request that is malformed, or larger than socket.request.max.bytes (${maxRequestBytes})`;
     if (this.info.requestCount > 0 && this.#reader.maxFrameBytes === maxRequestBytes)
-      problems.record('connection-closed', this.info, this.info.clientId, describe, { reason: 'size' });
+      problems.onClientProblem({
+        kind: 'connection-closed',
+        client: this.info,
+        clientId: this.info.clientId,
+        describe,
+        subject: { reason: 'size' },
+      });
     this.close(reason);
   }
 
@@ -258,7 +264,8 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
     const { securityProtocol } = this.info.listener;
     const describe = () =>
       `uses TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: false) in the client`;
-    return this.#options.problems.record('tls-client', this.info, '', describe).message;
+    this.#options.problems.onClientProblem({ kind: 'tls-client', client: this.info, clientId: '', describe });
+    return `${formatClient(this.info, '')} ${describe()}`;
   }
 
   // From now on, the connection belongs to an HTTP server. Its limits, its idle time and its memory are still counted here.

@@ -8,7 +8,7 @@ import { pluralize } from '../../../common/base/text/counts.ts';
 import { ANONYMOUS } from '../../../common/security/principal.ts';
 import { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
-import type { ClientProblems } from './client-problems.ts';
+import type { ProblemListener } from './client-problems.ts';
 import { type FrameHandler, ServerConnection } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
 import { fourLetterResponse } from './four-letter-commands.ts';
@@ -124,7 +124,7 @@ export interface ListenerOptions {
   readonly httpAcceptor: () => HttpAcceptorFunction | undefined;
   /** True to respond to ZooKeeper's four-letter health checks. */
   readonly servesFourLetterCommands?: boolean | undefined;
-  readonly problems: ClientProblems;
+  readonly problems: ProblemListener;
   readonly onConnectionClosed?: (info: ConnectionInfo) => void;
   /** Set when the listener speaks TLS. */
   readonly tlsAcceptor?: TlsAcceptor | undefined;
@@ -289,7 +289,14 @@ export class Listener {
     const { problems, logger } = this.#options;
     const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
     const describe = () => `has its connection rejected: ${rejection}`;
-    problems.log(logger, problems.record('connection-closed', client, '', describe, { reason: rejection }));
+    problems.onClientProblem({
+      kind: 'connection-closed',
+      client,
+      clientId: '',
+      describe,
+      subject: { reason: rejection },
+      logger,
+    });
   }
 
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {
@@ -314,8 +321,6 @@ export class Listener {
         this.#connections.delete(closed);
         info.closedMs = this.#options.clock.nowMs();
         this.#options.onConnectionClosed?.(info);
-        // A client that got past bootstrapping can reach the advertised address.
-        if (info.isPastBootstrap) this.#options.problems.withdraw('unreachable-address', info);
         this.#options.quotas.release(info.remoteAddress);
       },
     });
@@ -359,7 +364,6 @@ export class Listener {
       isPastBootstrap: false,
       lastFetchMs: -1,
       fetchedPartitions: [],
-      fetchHistories: undefined,
       closedMs: undefined,
       isClosedByPeer: false,
       groupId: undefined,

@@ -1,6 +1,7 @@
 import type { Callback } from '../../../common/base/callback.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
+import { isolateListener } from '../../../common/base/isolate-listener.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.ts';
@@ -10,10 +11,9 @@ import { type QuotaWindows, SampledRate } from '../../../common/security/quotas/
 import type { HttpCredentials } from '../../../common/security/sasl/mechanism.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { AcceptThrottle } from './accept-throttle.ts';
-import { ClientProblems } from './client-problems.ts';
+import type { ProblemListener } from './client-problems.ts';
 import type { FrameHandler, ServerConnection } from './connection.ts';
 import type { ConnectionInfo, ListenerType, ResponseSink } from './connection-info.ts';
-import { ClosedConsumers } from './fetch-history.ts';
 import type { HttpAcceptorFunction } from './http-stream.ts';
 import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts';
 import type { ListenerConfig } from './listener-config.ts';
@@ -81,12 +81,17 @@ export interface ListenersOptions {
 /**
  * Called before a request is handled. The returned function gets the chunks of the response before they are sent, or
  * undefined when there is no response. All buffers are borrowed: copy them to keep them, and do not modify them.
- * `disconnectReason` is set when the connection is closed instead. Neither function may throw.
+ * `disconnectReason` is set when the connection is closed instead.
  */
 export type RequestObserver = (
   frame: Buffer,
   connection: ConnectionInfo,
 ) => (response: readonly Uint8Array[] | undefined, disconnectReason?: string) => void;
+
+/** The part of the diagnostics listener that gets the events of connections. */
+export interface ConnectionListener extends ProblemListener {
+  onConnectionClosed(connection: ConnectionInfo): void;
+}
 
 /** All listeners of a node. */
 export class Listeners {
@@ -95,9 +100,8 @@ export class Listeners {
   readonly #listeners: readonly Listener[];
   readonly memory: NetworkMemory;
   readonly scheduler: RequestScheduler;
-  /** The problems of clients that only this broker can see. */
-  readonly problems: ClientProblems;
-  readonly closedConsumers = new ClosedConsumers();
+  /** Set before {@link open}. */
+  diagnostics: ConnectionListener | undefined;
   onConnectionClosed: ((info: ConnectionInfo) => void) | undefined;
   readonly clientQuotas: ClientQuotas;
   /** The limits on the rate of new connections, by the name of the listener. */
@@ -109,6 +113,7 @@ export class Listeners {
   /** Serves the HTTP clients of the broker listeners; undefined = they are disconnected. */
   httpAcceptor: HttpAcceptorFunction | undefined;
   readonly #observers = new Set<RequestObserver>();
+  readonly #observerCalls: { observeRequest(call: () => void): void };
   #stopObserving = (): void => {};
 
   constructor(options: ListenersOptions) {
@@ -120,8 +125,11 @@ export class Listeners {
     const scheduler = new RequestScheduler(clock);
     this.memory = memory;
     this.scheduler = scheduler;
-    const problems = new ClientProblems(clock);
-    this.problems = problems;
+    const problems: ProblemListener = {
+      onClientProblem: (report) => this.diagnostics?.onClientProblem(report),
+      onRemovedFeature: (...report) => this.diagnostics?.onRemovedFeature(...report),
+    };
+    this.#observerCalls = isolateListener(logger, { observeRequest: (call: () => void) => call() });
     const handleFrame: FrameHandler = (frame, connection, sink, channel) =>
       this.handleFrame(frame, connection, sink, channel);
     const clientQuotas = new ClientQuotas(...quotaWindows(config));
@@ -133,7 +141,7 @@ export class Listeners {
       const isInterBrokerOnly = hasClientListener && info.name === options.interBrokerListenerName;
       const shared = {
         onConnectionClosed: (info: ConnectionInfo) => {
-          this.closedConsumers.add(info);
+          this.diagnostics?.onConnectionClosed(info);
           this.onConnectionClosed?.(info);
         },
         listen,
@@ -215,9 +223,11 @@ export class Listeners {
   }
 
   #wrapSink(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink) {
-    const callbacks = [...this.#observers].map((observer) => observer(frame, connection));
+    const { observeRequest } = this.#observerCalls;
+    const callbacks: ReturnType<RequestObserver>[] = [];
+    for (const observer of this.#observers) observeRequest(() => callbacks.push(observer(frame, connection)));
     const report = (response: readonly Uint8Array[] | undefined, disconnectReason?: string): void => {
-      for (const onResponse of callbacks) onResponse(response, disconnectReason);
+      for (const onResponse of callbacks) observeRequest(() => onResponse(response, disconnectReason));
     };
     const observed: ResponseSink = {
       send: (chunks) => {

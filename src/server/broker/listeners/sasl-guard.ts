@@ -5,7 +5,7 @@ import type { Logger } from '../../../common/base/logger.ts';
 import { readRequestHeader } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import type { SaslServerAuthenticator } from '../../../common/security/sasl/server-authenticator.ts';
-import type { ClientProblems, RemovedFeature } from './client-problems.ts';
+import type { ProblemListener, RemovedFeature } from './client-problems.ts';
 import type { FrameHandler, ServerConnection } from './connection.ts';
 import type { ResponseSink } from './connection-info.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
@@ -32,7 +32,7 @@ const REPEATED_NONCE: RemovedFeature = {
 
 export interface SaslGuardOptions {
   readonly handleFrame: FrameHandler;
-  readonly problems: ClientProblems;
+  readonly problems: ProblemListener;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -129,7 +129,7 @@ export class SaslGuard {
       connection.limitRequestSize(-1);
       const { problems, logger } = this.#options;
       if (this.#session.hasRepeatedNonce)
-        problems.reportRemovedFeature(logger, connection.info, connection.info.clientId, REPEATED_NONCE);
+        problems.onRemovedFeature(logger, connection.info, connection.info.clientId, REPEATED_NONCE);
     }
     sink.send(chunks);
   }
@@ -146,7 +146,6 @@ export class SaslGuard {
     });
   }
 
-  // Clients retry, so only the first of identical failures is logged as a warning.
   #reportFailure({ info }: ServerConnection): void {
     const problem = this.#session.problem;
     if (problem === undefined) return;
@@ -154,9 +153,15 @@ export class SaslGuard {
     const { kind, reason } = problem;
     // ottla's own protocol probe sends no credentials, so rejected ones are always reported.
     if (info.clientId === PROBE_ID && kind !== 'wrong-password') return;
-    const { message, count } = problems.record(kind, info, info.clientId, () => reason, { reason });
-    if (count === 1) logger.warn(message);
-    else logger.debug?.(message);
+    problems.onClientProblem({
+      kind,
+      client: info,
+      clientId: info.clientId,
+      describe: () => reason,
+      subject: { reason },
+      logger,
+      isAlwaysLogged: true,
+    });
   }
 }
 

@@ -1,11 +1,11 @@
 import type { Logger } from '../../../common/base/logger.ts';
 import type { EntityName, QuotaEntity } from '../../../common/security/quotas/quota-table.ts';
 import type { QuotaThrottle } from '../../../common/security/quotas/request-meter.ts';
-import { type ClientIdentity, type ClientProblems, quoteName } from './client-problems.ts';
+import { type ClientIdentity, type ProblemListener, quoteName } from './client-problems.ts';
 
 /** Records for `ottla doctor` that a quota throttles a client. Only the first occurrence is logged. */
 export function recordThrottledClient(
-  problems: ClientProblems,
+  problems: ProblemListener,
   logger: Logger,
   client: ClientIdentity,
   clientId: string,
@@ -17,10 +17,14 @@ export function recordThrottledClient(
     return `${entity.ip === undefined ? 'is throttled by' : 'has its connections closed by'} ${quota}`;
   };
   const kind = exceedsMaxBurst ? 'starved' : 'throttled';
-  const problem = problems.record(kind, client, clientId, describe, {
-    quota: { key, entity, address, limit },
+  problems.onClientProblem({
+    kind,
+    client,
+    clientId,
+    describe,
+    subject: { quota: { key, entity, address, limit } },
+    logger,
   });
-  if (problem.count === 1) problems.log(logger, problem);
 }
 
 function formatEntity({ user, clientId, ip }: QuotaEntity): string {

@@ -7,7 +7,7 @@ import { openSslReason } from '../../../common/network/tls/context.ts';
 import { UNTRUSTED_CERT_CODES } from '../../../common/network/tls/handshake.ts';
 import type { PrincipalMapping } from '../../../common/security/certificate-users/principal-mapping.ts';
 import { subjectName } from '../../../common/security/certificate-users/x500-name.ts';
-import { type ClientProblems, quoteName } from './client-problems.ts';
+import { type ProblemListener, quoteName } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
 import { isProbeStart } from './own-probes.ts';
@@ -63,7 +63,7 @@ export class TlsAcceptor {
   handshake(
     socket: AcceptedStream,
     info: ConnectionInfo,
-    problems: ClientProblems,
+    problems: ProblemListener,
     done: (tlsSocket: AcceptedStream | undefined) => void,
   ): void {
     const { clock, logger } = this.#options;
@@ -75,11 +75,16 @@ export class TlsAcceptor {
         if (tlsSocket === undefined) socket.destroy();
         done(tlsSocket);
       },
-      reportFailure: (reason) => {
-        const { count, message } = problems.record('tls-client', info, '', () => reason, { tlsFailure: reason });
-        // Clients keep retrying, so log only at powers of ten.
-        if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? message : `${message} (${count} times)`);
-      },
+      reportFailure: (reason) =>
+        problems.onClientProblem({
+          kind: 'tls-client',
+          client: info,
+          clientId: '',
+          describe: () => reason,
+          subject: { tlsFailure: reason },
+          logger,
+          isAlwaysLogged: true,
+        }),
     };
     const timer = clock.schedule(HANDSHAKE_TIMEOUT_MS, () => handshake.finish());
     this.#handshakes.add(handshake);

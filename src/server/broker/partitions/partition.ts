@@ -17,23 +17,35 @@ import {
   type ReadResult,
   type TimestampAndOffset,
 } from '../../log/partition-log-types.ts';
+import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
-import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
 import { IdleFetches } from './idle-fetches.ts';
-import type { ProducerRange } from './producer-history.ts';
-import type { RecentTraffic, ReplicaOffsets } from './recent-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import type { EarlyAcks } from './replication/data-loss.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
 import type { ReplicaState } from './replication/replica-state.ts';
-import type { TopicTraffic, Traffic } from './topic-traffic.ts';
 
 /** The end of the part of the log that a fetch may read. */
 export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
 
-export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnvironment {
-  readonly traffic: TopicTraffic;
-  readonly recentTraffic: RecentTraffic;
+/** The events of a replica that the metrics only count. */
+export type ReplicaCounter = 'appends' | 'failedAppends' | 'reads' | 'failedReads' | 'isrShrinks' | 'isrExpands';
+
+/** The part of the diagnostics listener that gets the events of this broker's replicas. */
+export interface ReplicaListener {
+  onReplicaAdded(partition: Partition): void;
+  /** A reassignment has removed the replica of another broker. */
+  onPeerRemoved(partition: Partition): void;
+  onOffsetsChanged(partition: Partition): void;
+  /** The leader has appended records or a transaction marker. */
+  onAppended(partition: Partition, result: AppendResult, isMarker: boolean): void;
+  onCounted(partition: Partition, counter: ReplicaCounter): void;
+  /** Called before the changes are applied to the replicas. */
+  onMetadataChanged(changes: MetadataDelta): void;
+}
+
+export interface PartitionEnvironment extends LeadershipEnvironment {
+  readonly diagnostics: ReplicaListener;
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(partition: Partition, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
   /** Called when the high watermark, the start or end of the log, or the leadership has changed. */
@@ -66,17 +78,10 @@ export class Partition {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly log: PartitionLog;
-  /** Maintained by {@link ProducerHistory}. */
-  latestProducerRange: ProducerRange | undefined;
   /**
    * The latest writes that were acknowledged before replication (acks=0 or 1). Maintained by {@link DataLossTracker}.
    */
   earlyAcks: EarlyAcks | undefined;
-  readonly traffic: Traffic;
-  /** Maintained by {@link RecentTraffic}. */
-  readonly recentOffsets: ReplicaOffsets;
-  /** The offset ranges that were sent to each consumer connection, for diagnostics. */
-  readonly deliveries: Deliveries;
   /** The fetch session entries of caught-up consumers. Those of followers are in the {@link leadership}. */
   readonly idleConsumerFetches = new IdleFetches();
   readonly #environment: PartitionEnvironment;
@@ -101,14 +106,9 @@ export class Partition {
     this.topicId = topicId;
     this.partition = partition;
     this.log = log;
-    this.traffic = environment.traffic.of(topic);
-    this.recentOffsets = environment.recentTraffic.replicaAdded(topic, log);
-    const isEmpty = log.logEndOffset === 0;
-    this.deliveries = new Deliveries(environment, log, isEmpty && registration.partitionEpoch === 0);
-    // An empty log may have had consumers before a restart, but has sent them no record. Only other replicas may have.
-    if (isEmpty && registration.replicas.length === 1) this.deliveries.completeFromOffset = 0;
     this.#registration = registration;
-    this.#isCopying = isEmpty || log.isIncomplete || registration.addingReplicas.includes(environment.nodeId);
+    this.#isCopying =
+      log.logEndOffset === 0 || log.isIncomplete || registration.addingReplicas.includes(environment.nodeId);
   }
 
   get registration(): PartitionRegistration {
@@ -166,7 +166,8 @@ export class Partition {
   }
 
   #setRegistration(registration: PartitionRegistration): void {
-    if (this.#registration.replicas.some((id) => !registration.replicas.includes(id))) this.deliveries.replicaRemoved();
+    if (this.#registration.replicas.some((id) => !registration.replicas.includes(id)))
+      this.#environment.diagnostics.onPeerRemoved(this);
     this.#registration = registration;
     const { isr, elr, lastKnownElr } = registration;
     if (![isr, elr, lastKnownElr].some((ids) => ids.includes(this.#environment.nodeId))) return;
@@ -245,9 +246,8 @@ export class Partition {
     this.#environment.alterIsr(this, update, done);
   }
 
-  /** Counts records that were sent to a consumer, for the web UI's charts. */
-  recordConsumed(recordCount: number, sizeBytes: number): void {
-    this.#environment.recentTraffic.recordConsumed(this.recentOffsets, recordCount, sizeBytes);
+  count(counter: ReplicaCounter): void {
+    this.#environment.diagnostics.onCounted(this, counter);
   }
 
   /** Wakes idle fetches and checks the requests in the purgatory. */
@@ -280,8 +280,7 @@ export class Partition {
    * NOT_ENOUGH_REPLICAS (only with `acks` -1), and the errors of the log.
    */
   append(batches: readonly Buffer[], acks: number, options: AppendOptions): AppendResult {
-    const { traffic } = this;
-    traffic.appends++;
+    this.count('appends');
     const leadership = this.#leadership;
     if (leadership === undefined) throw this.#notLeader();
     if (acks === -1) {
@@ -295,13 +294,8 @@ export class Partition {
     if (singleBatch !== undefined && this.topic === SCHEMAS_TOPIC)
       checkExpectedOffset(singleBatch, this.log.logEndOffset);
     const result = this.#write(batches, options);
-    if (!result.isDuplicate) {
-      const recordCount = result.lastOffset - result.baseOffset + 1;
-      traffic.recordsIn += recordCount;
-      traffic.bytesIn += result.sizeBytes;
-      const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
-      this.#environment.recentTraffic.recordProduced(this.recentOffsets, isMarker ? 0 : recordCount, result.sizeBytes);
-    }
+    const isMarker = options.origin === 'coordinator' && singleBatch !== undefined && isControl(singleBatch, 0);
+    if (!result.isDuplicate) this.#environment.diagnostics.onAppended(this, result, isMarker);
     if (acks !== -1 && leadership.followers.size > 0) this.#environment.onEarlyAck(this);
     leadership.advanceHighWatermark();
     this.onOffsetsChanged();
@@ -350,7 +344,7 @@ export class Partition {
     includesPartialBatch = false,
   ): PartitionRead {
     const { log } = this;
-    this.traffic.reads++;
+    this.count('reads');
     const divergingEpoch = this.divergingEpoch(fetchOffset, lastFetchedEpoch);
     const { highWatermark, lastStableOffset, logStartOffset } = log;
     const endOffset =

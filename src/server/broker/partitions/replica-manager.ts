@@ -16,13 +16,10 @@ import type { PeerChannel } from '../listeners/connection-info.ts';
 import { DeletedPartitions } from './deleted-partitions.ts';
 import { DiskErrorLog } from './disk-errors.ts';
 import { FullDiskHandler } from './full-disk.ts';
-import { Partition, type PartitionEnvironment } from './partition.ts';
-import { ProducerHistory } from './producer-history.ts';
+import { Partition, type PartitionEnvironment, type ReplicaListener } from './partition.ts';
 import { Purgatory } from './purgatory.ts';
-import { RecentTraffic } from './recent-traffic.ts';
 import { ExpectedFollowers } from './replication/expected-followers.ts';
 import type { Replication } from './replication/replication.ts';
-import { TopicTraffic } from './topic-traffic.ts';
 
 /**
  * The number of logs to create per event loop iteration. Each one is a directory with two files and takes about a
@@ -39,6 +36,7 @@ const RENAME_BACKOFF_MS = 10;
 export interface ReplicaManagerOptions extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'fileSystem' | 'image'> {
   readonly logManager: LogManager;
   readonly replication: Replication;
+  readonly diagnostics: ReplicaListener;
   readonly replicaLagTimeMaxMs: number;
   brokerEpoch(): number;
   minInsyncReplicas(topic: string): number;
@@ -67,9 +65,6 @@ export class ReplicaManager {
   /** The partitions, by topic id and number, whose data dir failed while they were on this broker. */
   readonly #offline = new Set<string>();
   readonly diskErrors: DiskErrorLog;
-  readonly producerHistory = new ProducerHistory();
-  readonly traffic = new TopicTraffic();
-  readonly recentTraffic: RecentTraffic;
   readonly #fullDisk: FullDiskHandler;
   readonly #deleted: DeletedPartitions;
   readonly #leadershipListeners: ((partition: Partition, isLeader: boolean) => void)[] = [];
@@ -82,7 +77,6 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
     this.#options = options;
-    this.recentTraffic = new RecentTraffic(clock);
     this.#deleted = new DeletedPartitions(clock, (partition) => this.#stopReplica(partition, true));
     this.#fullDisk = new FullDiskHandler({
       clock,
@@ -103,9 +97,7 @@ export class ReplicaManager {
       nodeId,
       clock,
       logger,
-      traffic: this.traffic,
-      recentTraffic: this.recentTraffic,
-      replicaCount: () => this.#replicaCount,
+      diagnostics: options.diagnostics,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       minInsyncReplicas: options.minInsyncReplicas,
       brokerEpoch: () => options.brokerEpoch(),
@@ -124,9 +116,12 @@ export class ReplicaManager {
     return this.#fetchValidationEpoch;
   }
 
+  get replicaCount(): number {
+    return this.#replicaCount;
+  }
+
   #onPartitionChanged(partition: Partition): void {
-    this.recentTraffic.updateLogOffsets(partition.recentOffsets, partition.log);
-    partition.deliveries.logChanged();
+    this.#options.diagnostics.onOffsetsChanged(partition);
     this.purgatory.checkAndComplete(partition);
     this.replication.partitionChanged(partition);
     const listeners = this.#highWatermarkListeners.get(partition);
@@ -205,7 +200,7 @@ export class ReplicaManager {
    */
   applyChanges(changes: MetadataDelta): void {
     if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#fetchValidationEpoch++;
-    if (changes.partitions.size > 0) this.recentTraffic.metadataChanged(this.#options.image, changes);
+    this.#options.diagnostics.onMetadataChanged(changes);
     for (const topic of changes.deletedTopics.values()) this.#deleteTopic(topic.name);
     if (changes.deletedTopics.size > 0) this.#deleted.removeBatch();
     const waitingCount = this.#missingLogs.length;
@@ -323,8 +318,6 @@ export class ReplicaManager {
     const partitions = this.#partitions.get(topic);
     if (partitions === undefined) return;
     this.#partitions.delete(topic);
-    this.traffic.topicDeleted(topic);
-    this.recentTraffic.topicDeleted(topic);
     for (const partition of partitions) if (partition !== undefined) this.#deleted.add(partition);
   }
 
@@ -409,6 +402,7 @@ export class ReplicaManager {
     logManager.detectMissingRanges(log, this.#options.wasCompacted);
     logManager.corruptionRegistry.remove(log, ({ kind }) => kind === 'unopened');
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
+    this.#options.diagnostics.onReplicaAdded(partition);
     log.onCorruption = () => this.replication.repair.maybeRepair(partition);
     log.onLogStartAdvanced = () => partition.onOffsetsChanged();
     const topicPartitions = this.#partitions.get(topic) ?? [];

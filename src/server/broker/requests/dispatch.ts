@@ -106,14 +106,18 @@ export class Dispatcher {
   ): void => {
     const reader = requestReader(this.#services, frame);
     const header = readRequestHeader(reader);
-    const { rejections } = this.#services.monitoring;
+    const { diagnostics } = this.#services;
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
       const reason = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
       const describe = () => `is disconnected, because ${reason}`;
       if (connection.requestCount > 0)
-        this.#services.listeners.problems.record('connection-closed', connection, header.clientId ?? '', describe, {
-          reason,
+        diagnostics.onClientProblem({
+          kind: 'connection-closed',
+          client: connection,
+          clientId: header.clientId ?? '',
+          describe,
+          subject: { reason },
         });
       throw new KafkaError('INVALID_REQUEST', reason);
     }
@@ -125,7 +129,7 @@ export class Dispatcher {
       const text =
         header.apiKey === API_VERSIONS_KEY ? undefined : `${handler.name} has no version ${header.apiVersion}`;
       const error = new KafkaError('UNSUPPORTED_VERSION', text);
-      rejections.recordDisconnect(handler.name, header.clientId ?? '', connection, error);
+      diagnostics.onDisconnect(handler.name, header.clientId ?? '', connection, error);
       if (header.apiKey !== API_VERSIONS_KEY) throw error;
       sink.send(unsupportedApiVersions(handler, header));
       return;
@@ -151,7 +155,7 @@ export class Dispatcher {
         handler.decode(reader, context).reject(this.#services, illegalSaslStateError(handler), reportingSink);
       } else this.serve(handler, this.#services, reader, context, reportingSink);
     } catch (error) {
-      if (error instanceof KafkaError) rejections.recordDisconnect(handler.name, context.clientId, connection, error);
+      if (error instanceof KafkaError) diagnostics.onDisconnect(handler.name, context.clientId, connection, error);
       throw error;
     }
     context.quotaMeter?.pause();

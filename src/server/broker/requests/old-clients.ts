@@ -50,7 +50,7 @@ function adviceFor(apiName: string, softwareName: string, clientId: string): str
 
 /** Reports a request in a version that Kafka 4 has removed (KIP-896), to the log and the doctor. */
 export function reportRemovedVersion(
-  { listeners, monitoring }: BrokerServices,
+  { diagnostics, monitoring }: BrokerServices,
   apiName: string,
   header: RequestHeader,
   connection: ConnectionInfo,
@@ -59,7 +59,7 @@ export function reportRemovedVersion(
   // These keep offsets in ZooKeeper, so they do not work here either. Their error response is reported.
   if (!isRejected && header.apiVersion === 0 && (apiName === 'OffsetCommit' || apiName === 'OffsetFetch')) return;
   const clientId = header.clientId ?? '';
-  listeners.problems.reportRemovedFeature(monitoring.loggers.of('requests'), connection, clientId, {
+  diagnostics.onRemovedFeature(monitoring.loggers.of('requests'), connection, clientId, {
     id: 'request-version',
     isRejected,
     describe: () => ({

@@ -1,12 +1,12 @@
 import type { Operation, ResourceType } from '../../../common/protocol/acls.ts';
 import { formatPrincipal } from '../../../common/security/principal.ts';
-import { formatDenial } from '../listeners/client-problems.ts';
+import { denialReport, formatDenial } from '../listeners/client-problems.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
 
 /** Logs an authorization failure and records it for the doctor. */
 export function reportDenial(
-  { listeners: { problems }, monitoring }: BrokerServices,
+  { diagnostics, monitoring }: BrokerServices,
   requestName: string,
   context: RequestContext,
   operation: Operation,
@@ -18,6 +18,5 @@ export function reportDenial(
   context.denials ??= new Map();
   context.denials.set(name, formatDenial(denied));
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
-  const problem = problems.recordDenial(client, clientId, requestName, denied);
-  problems.log(monitoring.loggers.of('authorizer'), problem);
+  diagnostics.onClientProblem(denialReport(monitoring.loggers.of('authorizer'), client, clientId, requestName, denied));
 }

@@ -11,10 +11,7 @@ import type { BrokerServices } from './services.ts';
 
 const SIZE_PREFIX_BYTES = 4;
 
-/**
- * Every response passes through this sink, which counts its errors. Bytes that come without their unencoded response,
- * e.g. from a fault or another controller, are decoded again. So no error bypasses the counter.
- */
+/** Every response passes through this sink, including those of faults. It arms the first-batch guard, and tells the diagnostics. */
 export class ReportingSink implements ResponseSink {
   readonly #services: BrokerServices;
   readonly #schema: MessageSchema;
@@ -30,10 +27,8 @@ export class ReportingSink implements ResponseSink {
 
   send(chunks: Uint8Array[], encoded?: ResponseDetails): void {
     if (encoded?.hasErrors !== false && this.#schema.name === 'Produce')
-      this.#guardOrder(encoded ?? this.#decode(chunks));
-    const { counter } = this.#services.monitoring.rejections;
-    if (encoded?.hasErrors !== false || counter.awaitsSuccess(this.#schema.name, this.#context.clientId))
-      this.#recordErrors(encoded ?? chunks);
+      this.#guardOrder(detailsOf(this.#schema, this.#context, encoded ?? chunks));
+    this.#services.diagnostics.onResponse(this.#schema, this.#context, encoded ?? chunks);
     this.#sink.send(chunks);
   }
 
@@ -42,12 +37,12 @@ export class ReportingSink implements ResponseSink {
   }
 
   disconnect(reason: string, rejection?: ResponseDetails | KafkaError): void {
+    const { diagnostics } = this.#services;
     const { clientId, connection } = this.#context;
-    if (rejection instanceof Error)
-      this.#services.monitoring.rejections.recordDisconnect(this.#schema.name, clientId, connection, rejection);
-    else if (rejection !== undefined) this.#recordErrors(rejection);
+    if (rejection instanceof Error) diagnostics.onDisconnect(this.#schema.name, clientId, connection, rejection);
+    else if (rejection !== undefined) diagnostics.onResponse(this.#schema, this.#context, rejection);
     else if (this.#schema.name === 'Produce' && this.#context.injectedCodes !== undefined)
-      this.#services.monitoring.rejections.recordDroppedProduce(this.#context);
+      diagnostics.onProduceDropped(this.#context);
     this.#sink.disconnect(reason);
   }
 
@@ -64,24 +59,16 @@ export class ReportingSink implements ResponseSink {
       connection.rejectedSequences.add(topic, partition, batch, errorCode);
     }
   }
+}
 
-  #recordErrors(response: ResponseDetails | Uint8Array[]): void {
-    const { monitoring, logger } = this.#services;
-    try {
-      monitoring.rejections.recordResponse(
-        this.#schema,
-        this.#context,
-        Array.isArray(response) ? this.#decode(response) : response,
-      );
-    } catch (error) {
-      logger.error(`the errors of a ${this.#schema.name} response cannot be counted`, error);
-    }
-  }
-
-  #decode(chunks: Uint8Array[]): ResponseDetails {
-    const { apiVersion } = this.#context;
-    const reader = new Reader(Buffer.concat(chunks), SIZE_PREFIX_BYTES);
-    readResponseHeader(this.#schema, apiVersion, reader);
-    return { body: this.#schema.decode(reader, apiVersion), hasErrors: true };
-  }
+/** Decodes a response that comes only as bytes. */
+export function detailsOf(
+  schema: MessageSchema,
+  { apiVersion }: RequestContext,
+  response: ResponseDetails | Uint8Array[],
+): ResponseDetails {
+  if (!Array.isArray(response)) return response;
+  const reader = new Reader(Buffer.concat(response), SIZE_PREFIX_BYTES);
+  readResponseHeader(schema, apiVersion, reader);
+  return { body: schema.decode(reader, apiVersion), hasErrors: true };
 }

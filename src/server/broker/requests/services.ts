@@ -8,6 +8,7 @@ import type { ControllerApi } from '../../metadata/controller/controller-api.ts'
 import type { RaftNode } from '../../raft/raft-node.ts';
 import type { ShareCoordinator } from '../../share/state/share-coordinator.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
+import type { RecentHeartbeats } from '../groups/recent-heartbeats.ts';
 import type { DeadNodeDetector } from '../kraft/dead-nodes.ts';
 import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
@@ -19,10 +20,8 @@ import type { ProducerIds } from '../peers/producer-ids.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
 import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
+import type { DiagnosticsListener } from './diagnostics-listener.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
-import type { LeniencyTracker } from './leniency-tracker.ts';
-import type { MissedSubscriptions } from './missed-subscriptions.ts';
-import type { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
 import type { TopicIdNames } from './topic-id-names.ts';
@@ -41,7 +40,8 @@ export interface BrokerServices
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
   readonly topicIdNames: TopicIdNames;
-  readonly listeners: Pick<Listeners, 'memory' | 'scheduler' | 'problems' | 'httpAcceptor'>;
+  readonly listeners: Pick<Listeners, 'memory' | 'scheduler' | 'httpAcceptor'>;
+  readonly diagnostics: DiagnosticsListener;
   readonly dispatch: {
     /** The entries of the ApiVersions response on a type of listener. */
     advertisedApis(listenerType: ListenerType): readonly AdvertisedApi[];
@@ -75,13 +75,9 @@ export interface BrokerServices
   readonly fetch: PickNodeContext<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
   readonly autoTopics: AutoTopicCreationManager;
   readonly leniencies: Leniencies;
-  readonly groups: GroupCoordinator;
+  readonly groups: Omit<GroupCoordinator, 'events' | 'recentCommits'>;
+  readonly heartbeats: RecentHeartbeats;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
   readonly transactions: Transactions & { readonly producerIds: ProducerIds };
-  readonly monitoring: PickNodeContext<'loggers'> & {
-    readonly telemetry: ClientTelemetry;
-    readonly leniencyTracker: LeniencyTracker;
-    readonly rejections: RejectionTracker;
-    readonly missedSubscriptions: MissedSubscriptions;
-  };
+  readonly monitoring: PickNodeContext<'loggers'> & { readonly telemetry: ClientTelemetry };
 }

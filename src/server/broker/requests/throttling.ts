@@ -46,7 +46,7 @@ export function throttle(services: BrokerServices, context: RequestContext, mete
   const delay = meter.computeThrottle();
   if (delay === undefined) return 0;
   const client = { ...context.connection, remoteAddress: context.clientHost.slice(1) };
-  recordThrottledClient(services.listeners.problems, services.logger, client, context.clientId, delay);
+  recordThrottledClient(services.diagnostics, services.logger, client, context.clientId, delay);
   // The connection of a forwarded request belongs to a broker, and that broker mutes the client.
   if (!context.isForwarded) context.channel.mute?.(delay.timeMs);
   return delay.timeMs;

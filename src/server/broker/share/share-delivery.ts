@@ -6,7 +6,6 @@ import type { DeliverySettings } from '../../share/partition/settings.ts';
 import type { PeerChannel } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
-import { ShareConsumedRanges } from './consumed-ranges.ts';
 import { deliverySettings } from './delivery-settings.ts';
 import { describeSharePartition, type SharePartitionView } from './partition-view.ts';
 import { ShareLeader, type ShareLeaderGroup, type ShareLeaderOptions } from './share-leader.ts';
@@ -28,7 +27,6 @@ interface DeliveryGroup extends ShareLeaderGroup {
  * without members, so the next fetch sees the new state.
  */
 export class ShareDelivery {
-  readonly consumedRanges = new ShareConsumedRanges();
   readonly #options: ShareDeliveryOptions;
   readonly #groups = new Map<string, DeliveryGroup>();
   #sessionCount = 0;
@@ -104,7 +102,6 @@ export class ShareDelivery {
       const group: DeliveryGroup = {
         groupId,
         settings: this.settings(groupId),
-        consumedRanges: this.consumedRanges,
         sessions: new Map(),
         leaders: new Map(),
         onPartitionChanged: (leader) => this.#onPartitionChanged(group, leader),

@@ -11,14 +11,34 @@ import { type InclusiveOffsetRange, InFlightWindow, sizeOf } from '../../share/p
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
 import type { NetworkBufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
-import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
-import type { ShareConsumedRange, ShareConsumedRanges } from './consumed-ranges.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
+
+/** The state with which a share partition is loaded. */
+export interface LoadedShare extends SharePartitionKey {
+  /** Increases with each offset reset. */
+  readonly stateEpoch: number;
+  /** The start offsets of the group and of the log at the beginning. */
+  readonly offset: number;
+  readonly logStartOffset: number;
+  /** True when the group had no start offset, so that `offset` came from share.auto.offset.reset. */
+  readonly isAutoReset: boolean;
+}
+
+/** The part of the diagnostics listener that gets the events of share partitions. */
+export interface ShareListener {
+  onShareLoaded(leader: ShareLeader, state: LoadedShare): void;
+  /** @param position the start offset plus the finished records after it */
+  onShareProgress(leader: ShareLeader, position: number): void;
+  onShareDelivered(partition: Partition, sizeBytes: number, recordCount: number): void;
+  /** Records have reached the delivery limit. */
+  onShareDropped(leader: ShareLeader, records: InclusiveOffsetRange, deliveryLimit: number): void;
+  onShareClosed(leader: ShareLeader, startOffset: number | undefined): void;
+}
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
   readonly buffers: NetworkBufferPool;
-  readonly recentTraffic: RecentTraffic;
+  readonly diagnostics: ShareListener;
   readonly includesPartialBatch: boolean;
 }
 
@@ -26,7 +46,6 @@ export interface ShareLeaderOptions extends DeadLetterOptions {
 export interface ShareLeaderGroup {
   readonly groupId: string;
   readonly settings: DeliverySettings;
-  readonly consumedRanges: ShareConsumedRanges;
   /** Called when the share partition is loaded, has written its state, or is closed. */
   onPartitionChanged(leader: ShareLeader): void;
 }
@@ -67,10 +86,8 @@ export class ShareLeader {
   readonly #options: ShareLeaderOptions;
   readonly #group: ShareLeaderGroup;
   readonly #key: SharePartitionKey;
-  readonly #progress: ShareProgress;
   #leaderEpoch: number;
   #stateEpoch = 0;
-  #consumedRange: ShareConsumedRange | undefined;
   #sharePartition: SharePartition | undefined;
   #error: KafkaError | undefined;
   /** True while the start offset depends on the time of loading, and only this broker knows it. */
@@ -86,7 +103,6 @@ export class ShareLeader {
     this.#options = options;
     this.#group = group;
     this.#key = { groupId: group.groupId, topicId: partition.topicId, partition: partition.partition };
-    this.#progress = { ...this.#key, sampledStep: 0, position: -1 };
     this.#leaderEpoch = partition.leaderEpoch;
     options.persister.read(this.#key, this.#leaderEpoch, (stored) => {
       if (stored instanceof KafkaError) this.close(clientError(stored));
@@ -115,14 +131,15 @@ export class ShareLeader {
       settings: () => this.#group.settings,
       write: (state, done) => this.#write(state, done),
       sendDeadLetters: (records, done) => this.deadLetters.send(records, done),
-      onDropped: (records) => this.#recordDrop(records),
+      onDropped: (records) =>
+        this.#options.diagnostics.onShareDropped(this, records, this.#group.settings.deliveryCountLimit),
       onStateChanged: () => this.#onStateChanged(),
     };
     try {
       this.#stateEpoch = stateEpoch;
       const offset = startOffset < 0 ? this.#resetStartOffset() : startOffset;
       const { logStartOffset } = this.partition.log;
-      this.#consumedRange = this.#group.consumedRanges.begin({
+      this.#options.diagnostics.onShareLoaded(this, {
         ...this.#key,
         stateEpoch,
         offset,
@@ -139,23 +156,8 @@ export class ShareLeader {
   #onStateChanged(): void {
     const window = this.#sharePartition?.window;
     if (window !== undefined)
-      this.#options.recentTraffic.updateShareProgress(
-        this.#progress,
-        window.startOffset + window.deliveryCompleteCount,
-      );
+      this.#options.diagnostics.onShareProgress(this, window.startOffset + window.deliveryCompleteCount);
     this.#group.onPartitionChanged(this);
-  }
-
-  #recordDrop(records: InclusiveOffsetRange): void {
-    // Ignores records from before the test API's last restore or clear: their locks can expire later.
-    if (this.#consumedRange === undefined || records.lastOffset < this.partition.deliveries.testStartOffset) return;
-    const { offset = records.firstOffset, count = 0 } = this.#consumedRange.drops ?? {};
-    this.#consumedRange.drops = {
-      offset: Math.min(offset, records.firstOffset),
-      count: count + sizeOf(records),
-      deliveryLimit: this.#group.settings.deliveryCountLimit,
-      timeMs: this.#options.clock.nowMs(),
-    };
   }
 
   #resetStartOffset(): number {
@@ -207,7 +209,7 @@ export class ShareLeader {
     const fetchOffset = this.fetchOffset();
     if (share === undefined || fetchOffset === undefined) return undefined;
     const { settings } = this.#group;
-    const { log, traffic } = this.partition;
+    const { log } = this.partition;
     const neededEnd = Math.min(this.endOffset, lastNeededOffset(share.window, settings, request) + 1);
     const { chunks, baseOffset, nextOffset } = this.#read(fetchOffset, neededEnd, maxBytes, minOneBatch);
     const [bytes] = chunks;
@@ -227,11 +229,8 @@ export class ShareLeader {
       return undefined;
     }
     const records = batches.slice(first.firstOffset, last.lastOffset);
-    traffic.bytesOut += records.length;
-    this.partition.recordConsumed(
-      acquiredRecords.reduce((sum, range) => sum + sizeOf(range), 0),
-      records.length,
-    );
+    const recordCount = acquiredRecords.reduce((sum, range) => sum + sizeOf(range), 0);
+    this.#options.diagnostics.onShareDelivered(this.partition, records.length, recordCount);
     return { records, acquiredRecords };
   }
 
@@ -239,8 +238,8 @@ export class ShareLeader {
   // read, and grows if necessary.
   #read(fetchOffset: number, neededEnd: number, maxBytes: number, minOneBatch: boolean) {
     const { buffers, includesPartialBatch } = this.#options;
-    const { log, traffic } = this.partition;
-    traffic.reads++;
+    const { log } = this.partition;
+    this.partition.count('reads');
     const endOffset = this.#group.settings.readsCommitted ? log.readCommittedEndOffset(fetchOffset) : log.highWatermark;
     const estimate = Math.ceil((neededEnd - fetchOffset) * this.#avgRecordBytes + this.#avgBatchBytes);
     for (let sizeBytes = Math.max(0, estimate) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH_FACTOR) {
@@ -271,8 +270,7 @@ export class ShareLeader {
   close(error = new KafkaError('NOT_LEADER_OR_FOLLOWER')): void {
     if (this.#error !== undefined) return;
     this.#error = error;
-    if (this.#consumedRange !== undefined)
-      this.#consumedRange.endOffset = this.#sharePartition?.window.startOffset ?? this.#consumedRange.offset;
+    this.#options.diagnostics.onShareClosed(this, this.#sharePartition?.window.startOffset);
     this.#sharePartition?.close();
     this.#sharePartition = undefined;
     this.deadLetters.close();

@@ -189,7 +189,7 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: JoinAttempt, me
 /** Lets a member wait in the current rebalance, or in a new one. */
 function joinRebalance(ctx: ShardContext, group: ClassicGroup, memberId: string, reason: string): CoordinatorResult {
   const result = prepareRebalanceOrCompleteJoin(ctx, group, reason);
-  ctx.events.histories.recordAwaitingRebalance(group.groupId, memberId);
+  ctx.events.listener.onAwaitingRebalance(group.groupId, memberId);
   return result;
 }
 

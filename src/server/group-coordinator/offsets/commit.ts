@@ -109,7 +109,7 @@ function buildCommitRecords(
       const commitTimestampMs = givenMs !== -1 && Number.isSafeInteger(givenMs) ? givenMs : nowMs;
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
       const before = ctx.offsets.get(groupId, name, partitionIndex);
-      ctx.events.histories.recordCommit(commit, name, partitionIndex, before, offset, nowMs);
+      ctx.events.listener.onCommit(commit, name, partitionIndex, before, offset, nowMs);
       records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),

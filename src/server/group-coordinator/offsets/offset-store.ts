@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { Sampled } from '../../../common/base/metric-history.ts';
 import type { OffsetCommitFields } from '../group-records.ts';
-import type { RecentCommits } from './recent-commits.ts';
+import type { CommitListener } from './recent-commits.ts';
 
 /** A committed offset, with the log offset of its record. */
 export interface StoredOffset extends OffsetCommitFields {
@@ -16,7 +16,7 @@ export interface OffsetSlot extends Sampled {
   latest: StoredOffset | null;
   /** The newest replicated offset, for readers that do not wait for replication. */
   committed: StoredOffset | null;
-  /** The last changes of `committed` as flattened (timestamp, offset) pairs. Maintained by {@link RecentCommits}. */
+  /** The last changes of `committed` as flattened (timestamp, offset) pairs. Maintained by {@link CommitListener}. */
   readonly recentChanges: number[];
   /** The highest value of `committed`. Loading rebuilds it from the records that compaction has retained. */
   peakOffset: number;
@@ -44,10 +44,10 @@ export class OffsetStore {
   readonly #openTransactions = new Map<string, Set<number>>();
   /** The number of offsets in open transactions, by group id. */
   readonly #pendingCountByGroup = new Map<string, number>();
-  readonly #recentCommits: RecentCommits;
+  readonly #listener: CommitListener;
 
-  constructor(recentCommits: RecentCommits) {
-    this.#recentCommits = recentCommits;
+  constructor(listener: CommitListener) {
+    this.#listener = listener;
   }
 
   /** All offsets of a group by topic and partition. Every slot contains an offset. */
@@ -80,7 +80,7 @@ export class OffsetStore {
     if (offset === null && this.get(groupId, topic, partition) === undefined) return;
     const slot = this.#slot(groupId, topic, partition);
     if (offset !== null && offset.offset !== slot.committed?.offset)
-      this.#recentCommits.beforeCommit(slot, offset.recordTimestampMs, offset.offset);
+      this.#listener.beforeCommit(slot, offset.recordTimestampMs, offset.offset);
     slot.committed = offset;
     if (offset !== null && offset.offset > slot.peakOffset) slot.peakOffset = offset.offset;
     this.#removeIfUnused(groupId, topic, partition, slot);

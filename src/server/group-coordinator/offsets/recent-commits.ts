@@ -28,6 +28,8 @@ function recordChange(changes: number[], timeMs: number, offset: number): void {
   changes[at + 1] = offset;
 }
 
+export type CommitListener = Pick<RecentCommits, 'beforeCommit'>;
+
 /**
  * The committed offsets of the last 15 minutes for the web UI's charts, and the exact last changes for a group's health
  * status.

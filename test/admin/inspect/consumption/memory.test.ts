@@ -1,8 +1,8 @@
 /** Goal: the memory behind the account has limits, and a replica that forgets says since when it is complete. */
 import { describe, expect, test } from 'vitest';
 import { TEST_API_CLIENT_ID } from '../../../../src/common/base/client-ids.ts';
-import type { FetchRecipient } from '../../../../src/server/broker/listeners/fetch-history.ts';
-import { Deliveries } from '../../../../src/server/broker/partitions/deliveries.ts';
+import { Deliveries } from '../../../../src/server/broker/diagnostics/deliveries.ts';
+import type { FetchRecipient } from '../../../../src/server/broker/diagnostics/fetch-history.ts';
 import { CommitHistory } from '../../../../src/server/group-coordinator/offsets/commit-series.ts';
 import { ManualClock } from '../../../support/clock.ts';
 

@@ -5,7 +5,6 @@ import { Duplex } from 'node:stream';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
-import { ClientProblems } from '../../../../src/server/broker/listeners/client-problems.ts';
 import { type FrameHandler, ServerConnection } from '../../../../src/server/broker/listeners/connection.ts';
 import type { ConnectionInfo, ResponseSink } from '../../../../src/server/broker/listeners/connection-info.ts';
 import {
@@ -18,6 +17,7 @@ import { NetworkMemory } from '../../../../src/server/broker/listeners/network-m
 import { RequestScheduler } from '../../../../src/server/broker/listeners/request-scheduler.ts';
 import { tcpListen } from '../../../../src/server/broker/listeners/tcp-server.ts';
 import { ManualClock } from '../../../support/clock.ts';
+import { NO_LISTENER } from '../../../support/listener-modes.ts';
 import { untilTrue } from '../../../support/wait.ts';
 
 const LIMITS: ConnectionLimits = {
@@ -50,7 +50,7 @@ async function listen(
     scheduler: new RequestScheduler(systemClock),
     handleFrame,
     httpAcceptor: () => undefined,
-    problems: new ClientProblems(systemClock),
+    problems: NO_LISTENER,
     clock: systemClock,
     logger: silentLogger,
     ...more,
@@ -109,7 +109,7 @@ function mockConnection(handleFrame: FrameHandler, memory: NetworkMemory, clock:
     scheduler: new RequestScheduler(clock),
     handleFrame,
     httpAcceptor: () => undefined,
-    problems: new ClientProblems(clock),
+    problems: NO_LISTENER,
     clock,
     logger: silentLogger,
     onClosed: () => {},
@@ -408,7 +408,7 @@ describe('limits', () => {
       scheduler: new RequestScheduler(systemClock),
       handleFrame: echo,
       httpAcceptor: () => undefined,
-      problems: new ClientProblems(systemClock),
+      problems: NO_LISTENER,
       clock: systemClock,
       logger: silentLogger,
     });
@@ -425,7 +425,7 @@ describe('limits', () => {
       scheduler: new RequestScheduler(systemClock),
       handleFrame: echo,
       httpAcceptor: () => undefined,
-      problems: new ClientProblems(systemClock),
+      problems: NO_LISTENER,
       clock: systemClock,
       logger: silentLogger,
     });

@@ -6,12 +6,12 @@ import { Duplex } from 'node:stream';
 import { expect, test } from 'vitest';
 import type { Clock } from '../../../../src/common/base/clock.ts';
 import { silentLogger } from '../../../../src/common/base/logger.ts';
-import { ClientProblems } from '../../../../src/server/broker/listeners/client-problems.ts';
 import { ServerConnection } from '../../../../src/server/broker/listeners/connection.ts';
 import type { ConnectionInfo } from '../../../../src/server/broker/listeners/connection-info.ts';
 import { NetworkMemory } from '../../../../src/server/broker/listeners/network-memory.ts';
 import { RequestScheduler } from '../../../../src/server/broker/listeners/request-scheduler.ts';
 import { ManualClock } from '../../../support/clock.ts';
+import { NO_LISTENER } from '../../../support/listener-modes.ts';
 
 const MIB = 1024 * 1024;
 const LIMIT_BYTES = 16 * MIB;
@@ -43,7 +43,7 @@ function network(costMs: number, responseBytes = 0) {
         else sink.send([response]);
       },
       httpAcceptor: () => undefined,
-      problems: new ClientProblems(clock),
+      problems: NO_LISTENER,
       logger: silentLogger,
       onClosed: () => {},
     });

@@ -18,7 +18,8 @@ test.each(['127.0.0.1', 'localhost', null])(
   async (ip) => {
     const { broker, setQuotas, isWaiting, advance } = await start(WINDOWS);
     await setQuotas({ ip }, { connection_creation_rate: 1 });
-    const { clientQuotas, problems } = broker.internals.listeners;
+    const { clientQuotas } = broker.internals.listeners;
+    const { problems } = broker.internals.diagnostics;
     await until('the name has an address', () => clientQuotas.tables.connection_creation_rate.sensorFor('127.0.0.1'));
     const ask = async () => {
       const client = new QuotaClient(await connectTo(`127.0.0.1:${broker.port()}`), 'app');

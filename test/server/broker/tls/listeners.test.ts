@@ -170,7 +170,7 @@ test('a client without TLS is told so in the log, once for many attempts', async
   }
   const message =
     'a client at 127.0.0.1 does not use TLS, but this listener is SSL; set security.protocol=SSL (ssl: true) in the client';
-  expect(broker.internals.listeners.problems.all()).toMatchObject([{ kind: 'tls-client', message, count: 3 }]);
+  expect(broker.internals.diagnostics.problems.all()).toMatchObject([{ kind: 'tls-client', message, count: 3 }]);
   expect(log.with(message)).toHaveLength(1);
 });
 

@@ -86,7 +86,7 @@ describe('between nodes', () => {
     const controller = await planned.start(1);
     planned.start(2).catch(() => {});
     await until('it has tried several times', () => {
-      const attempts = controller.internals.listeners.problems.all().reduce((sum, { count }) => sum + count, 0);
+      const attempts = controller.internals.diagnostics.problems.all().reduce((sum, { count }) => sum + count, 0);
       return log.with(why).length > 0 && (attempts === 0 || attempts > 4);
     });
     expect(log.with('TLS')).toEqual([

@@ -5,7 +5,6 @@ import { type PartitionRegistration, RECOVERED } from '../../../metadata/partiti
 import { type BrokerRegistration, isActive } from '../../../metadata/registrations.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { IdleFetchSet } from '../idle-fetches.ts';
-import type { Traffic } from '../topic-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './alter-partition-sender.ts';
 import { ReplicaState } from './replica-state.ts';
 
@@ -20,7 +19,7 @@ export interface LeadershipEnvironment extends PickNodeContext<'nodeId' | 'clock
 export interface LeaderPartition {
   readonly topic: string;
   readonly log: PartitionLog;
-  readonly traffic: Traffic;
+  count(counter: 'isrShrinks' | 'isrExpands'): void;
   toString(): string;
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
   alterIsr(update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void;
@@ -320,8 +319,8 @@ export class Leadership {
 
   #isrChanged(isr: readonly number[], leaderEpoch: number, partitionEpoch: number): void {
     if (leaderEpoch !== this.#leaderEpoch || partitionEpoch < this.#partitionEpoch) return;
-    if (isr.length < this.#isr.length) this.#partition.traffic.isrShrinks++;
-    else if (isr.length > this.#isr.length) this.#partition.traffic.isrExpands++;
+    if (isr.length < this.#isr.length) this.#partition.count('isrShrinks');
+    else if (isr.length > this.#isr.length) this.#partition.count('isrExpands');
     this.#isr = isr;
     this.#partitionEpoch = partitionEpoch;
     this.#pendingIsr = undefined;

@@ -296,7 +296,7 @@ test('an idle cluster asks for no confirmations', async () => {
 test('a confirmation comes only after a sync, and transfers no records', async () => {
   const cluster = await CompactedCluster.of([1, 2]);
   expect([await cluster.confirmOn(1, 1), await cluster.confirmOn(1, 1)]).toEqual([false, true]);
-  expect(cluster.get(2).partition().traffic.bytesOut).toBe(0);
+  expect(cluster.get(2).consumedBytes).toBe(0);
 });
 
 test.each([

@@ -14,6 +14,7 @@ import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../..
 import { Writer } from '../../../../../src/common/protocol/writer.ts';
 import { ALL_PERMISSIONS, type Permissions } from '../../../../../src/common/security/acls/authorizer.ts';
 import { ANONYMOUS } from '../../../../../src/common/security/principal.ts';
+import { ReplicaRecorders } from '../../../../../src/server/broker/diagnostics/replica-recorders.ts';
 import { FetchCall, type FetchServices } from '../../../../../src/server/broker/handlers/fetch-call.ts';
 import { NetworkMemory } from '../../../../../src/server/broker/listeners/network-memory.ts';
 import { RequestScheduler } from '../../../../../src/server/broker/listeners/request-scheduler.ts';
@@ -68,6 +69,8 @@ export class SimulatedBroker {
   readonly logManager: LogManager;
   readonly replicaManager: ReplicaManager;
   readonly services: FetchServices;
+  /** The bytes of records that fetches other than those of followers have got. */
+  consumedBytes = 0;
   readonly incarnation: number;
   /** Fetch requests that this broker has received, newest last. */
   readonly received: DecodedFields<typeof fetchRequest.fields>[] = [];
@@ -107,6 +110,7 @@ export class SimulatedBroker {
     this.replicaManager = new ReplicaManager({
       ...common,
       fileSystem,
+      diagnostics: new ReplicaRecorders(common, () => 1).listener,
       fence: (isFenced) => {
         this.wantsFence = isFenced;
       },
@@ -137,6 +141,13 @@ export class SimulatedBroker {
       cluster: new ClusterView(image, id, [], random),
       replicaManager: this.replicaManager,
       listeners: { memory: new NetworkMemory(Number.POSITIVE_INFINITY, clock), scheduler: new RequestScheduler(clock) },
+      diagnostics: {
+        onFetch() {},
+        onPartitionFetched() {},
+        onRecordsSent: (_context, _partition, { recordsSizeBytes }) => {
+          this.consumedBytes += recordsSizeBytes;
+        },
+      },
       fetch: { sessions: new FetchSessionCache(1000, clock, random), maxFetchWaitMs: Number.POSITIVE_INFINITY },
       // Every second broker cuts the last batch of a fetch, as Kafka does.
       leniencies: lenienciesOf(id % 2 === 0),

@@ -1,8 +1,9 @@
 import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
-import { type ClientIdentity, type ClientProblems, quoteName } from '../listeners/client-problems.ts';
+import { type ClientIdentity, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { RequestContext } from './request-context.ts';
+import type { RequestContext } from '../requests/request-context.ts';
+import type { ClientProblems } from './problem-tracker.ts';
 
 /**
  * The newest Metadata version of kafkajs. Clients with older versions (aiokafka, kafka-python) retry for an unknown

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { systemRandom } from '../../../../src/common/base/random.ts';
 import { nodeFileSystem } from '../../../../src/common/base/system/files/file-system.ts';
-import { RejectedWritesFile } from '../../../../src/server/broker/requests/rejections/rejected-writes-file.ts';
+import { RejectedWritesFile } from '../../../../src/server/broker/diagnostics/rejections/rejected-writes-file.ts';
 import { DiskReserves } from '../../../../src/server/log/directories/disk-reserve.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { createTempDir, removeTempDir } from '../../../support/processes.ts';

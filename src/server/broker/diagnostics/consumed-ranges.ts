@@ -1,7 +1,4 @@
-/**
- * A leader's record of the offset ranges that share groups have consumed, for diagnostics. It outlives their members.
- */
-import type { SharePartitionKey } from '../../share/persister.ts';
+import type { LoadedShare } from '../share/share-leader.ts';
 
 const MAX_RANGES = 10_000;
 
@@ -16,14 +13,7 @@ interface ShareDrops {
 }
 
 /** The offsets of a partition that a share group has consumed without a reset. */
-export interface ShareConsumedRange extends SharePartitionKey {
-  /** Increases with each offset reset. */
-  readonly stateEpoch: number;
-  /** The start offsets of the group and of the log at the beginning. */
-  readonly offset: number;
-  readonly logStartOffset: number;
-  /** True when the group had no start offset, so that `offset` came from share.auto.offset.reset. */
-  readonly isAutoReset: boolean;
+export interface ShareConsumedRange extends LoadedShare {
   /** The group's start offset when its last session ended; null while it has one. */
   endOffset: number | null;
   /** The drops since the last reset, including those of earlier ranges. Brokers of earlier releases omit it. */
@@ -35,7 +25,7 @@ export class ShareConsumedRanges {
   readonly #ranges = new Map<string, ShareConsumedRange>();
 
   /** Called when a share partition is loaded. Extends the earlier range if the group continues where that ended. */
-  begin(loaded: Omit<ShareConsumedRange, 'endOffset'>): ShareConsumedRange {
+  begin(loaded: LoadedShare): ShareConsumedRange {
     const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
     const earlier = this.#ranges.get(key);
     const isSameState = earlier?.stateEpoch === loaded.stateEpoch && !loaded.isAutoReset;

@@ -1,12 +1,10 @@
 /** Tracks the offset from which each consumer connection fetches each partition, for diagnostics. */
 
-import { classifyClient } from '../../../common/base/client-ids.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 
 /** The limit per connection. With more, idle clients would hold too much memory. */
 export const MAX_TRACKED_PARTITIONS = 1000;
-const MAX_CLOSED_CONSUMERS = 100;
 /**
  * A consumer that fetches one offset for this long counts as waiting: for new records, for a transaction, or for a
  * quota.
@@ -114,37 +112,5 @@ export class FetchHistories {
       getOrInsert(this.#byTopic, topicId, () => new Map()).set(partition, history);
     }
     history.recordFetch(offset, nowMs);
-  }
-}
-
-/** A connection that has fetched. */
-export interface ConsumerConnection {
-  readonly clientId: string;
-  readonly remoteAddress: string;
-  readonly clientSoftwareName: string;
-  readonly closedMs?: number | undefined;
-  fetchHistories?: FetchHistories | undefined;
-}
-
-/** Gets or creates the fetch histories of a connection; undefined for ottla's own clients. */
-export function fetchHistoriesOf(
-  consumer: ConsumerConnection & Pick<FetchRecipient, 'connectedMs'>,
-  readsCommitted: boolean,
-): FetchHistories | undefined {
-  if (consumer.fetchHistories === undefined && classifyClient(consumer.clientId) === 'internal') return undefined;
-  consumer.fetchHistories ??= new FetchHistories(consumer.clientId, consumer.connectedMs);
-  consumer.fetchHistories.readsCommitted = readsCommitted;
-  return consumer.fetchHistories;
-}
-
-/** The most recently closed consumer connections. They show at which offset an application stopped. */
-export class ClosedConsumers {
-  all: readonly ConsumerConnection[] = [];
-
-  add({ clientId, remoteAddress, clientSoftwareName, closedMs, fetchHistories }: ConsumerConnection): void {
-    if (fetchHistories === undefined) return;
-    fetchHistories.recipient.closedMs = closedMs;
-    const consumer = { clientId, remoteAddress, clientSoftwareName, closedMs, fetchHistories };
-    this.all = [...this.all.slice(1 - MAX_CLOSED_CONSUMERS), consumer];
   }
 }

@@ -3,39 +3,39 @@ import { isLoopback } from '../../../common/base/hosts.ts';
 import { CONTAINER_LISTENER } from '../../../common/configs/container-listener.ts';
 import type { MetadataResponseInput } from '../../../common/protocol/messages/03-metadata.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import { MAX_APPLICATION_TOPICS } from '../requests/rejections/rejection-tracker.ts';
 import type { RequestContext } from '../requests/request-context.ts';
-import type { BrokerServices } from '../requests/services.ts';
+import type { ClientProblems } from './problem-tracker.ts';
+import { MAX_APPLICATION_TOPICS } from './rejections/rejection-tracker.ts';
 
 /** Records advertised addresses that the client probably cannot reach. */
 export function recordAddressProblems(
-  services: BrokerServices,
+  problems: ClientProblems,
+  nodeId: number,
   context: RequestContext,
   response: MetadataResponseInput,
 ): void {
   const { topics } = response;
-  if (!topics || topics.length === 0 || topics.length > MAX_APPLICATION_TOPICS || isOttlaClient(context.clientId))
-    return;
+  if (!topics || topics.length === 0 || topics.length > MAX_APPLICATION_TOPICS) return;
   let leadsAll = true;
   let leadsAny = false;
   for (const { errorCode = 0, partitions = [] } of topics) {
-    leadsAll &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === services.nodeId);
-    leadsAny ||= partitions.some(({ leaderId }) => leaderId === services.nodeId);
+    leadsAll &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === nodeId);
+    leadsAny ||= partitions.some(({ leaderId }) => leaderId === nodeId);
   }
   // A client that needs a partition of this broker must connect to the address in this response.
-  const advertised = response.brokers?.find((broker) => broker.nodeId === services.nodeId);
-  if (leadsAny && advertised !== undefined) checkAdvertisedAddress(services, context, advertised, leadsAll);
+  const advertised = response.brokers?.find((broker) => broker.nodeId === nodeId);
+  if (leadsAny && advertised !== undefined) checkAdvertisedAddress(problems, context, advertised, leadsAll);
 }
 
 /** @param mustConnect true when the client can do nothing without a connection to this address */
 export function checkAdvertisedAddress(
-  { listeners: { problems } }: BrokerServices,
+  problems: ClientProblems,
   { connection, clientId }: RequestContext,
   advertised: { readonly host?: string | undefined; readonly port?: number | undefined },
   mustConnect: boolean,
 ): void {
   const { host = '', port = 0 } = advertised;
-  if (connection.isPastBootstrap || isSameAddress(host, port, connection)) return;
+  if (connection.isPastBootstrap || isOttlaClient(clientId) || isSameAddress(host, port, connection)) return;
   const { remoteAddress, localAddress, localPort } = connection;
   const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
   const advertisesLoopback = isLoopback(host.toLowerCase());

@@ -7,14 +7,14 @@ import { ErrorCode, type ErrorName, errorInfo } from '../../../../src/common/pro
 import type { Fields } from '../../../../src/common/protocol/schema.ts';
 import { includesVersion } from '../../../../src/common/protocol/versions.ts';
 import { Writer } from '../../../../src/common/protocol/writer.ts';
-import { ALL_HANDLERS } from '../../../../src/server/broker/handlers/all-handlers.ts';
-import { ClientProblems } from '../../../../src/server/broker/listeners/client-problems.ts';
-import type { ConnectionInfo } from '../../../../src/server/broker/listeners/connection-info.ts';
-import { inProcessConnection } from '../../../../src/server/broker/peers/broker-channel.ts';
+import { ClientProblems } from '../../../../src/server/broker/diagnostics/problem-tracker.ts';
 import {
   type Rejection,
   RejectionCounter,
-} from '../../../../src/server/broker/requests/rejections/rejection-counter.ts';
+} from '../../../../src/server/broker/diagnostics/rejections/rejection-counter.ts';
+import { ALL_HANDLERS } from '../../../../src/server/broker/handlers/all-handlers.ts';
+import type { ConnectionInfo } from '../../../../src/server/broker/listeners/connection-info.ts';
+import { inProcessConnection } from '../../../../src/server/broker/peers/broker-channel.ts';
 import { ManualClock } from '../../../support/clock.ts';
 
 const terminal = { command: 'ottla', bootstrapServers: 'localhost:1' };

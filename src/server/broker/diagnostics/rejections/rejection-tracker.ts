@@ -34,8 +34,9 @@ import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
-import { type BatchSources, rejectedBatches } from '../rejected-batches.ts';
-import type { RequestContext } from '../request-context.ts';
+import { type BatchSources, rejectedBatches } from '../../requests/rejected-batches.ts';
+import { detailsOf } from '../../requests/reporting-sink.ts';
+import type { RequestContext } from '../../requests/request-context.ts';
 import type { RejectedWrites } from './rejected-writes.ts';
 import {
   type Rejection,
@@ -144,7 +145,10 @@ export class RejectionTracker {
   }
 
   /** Counts the errors of a response, and clears the rejections that its successful parts resolve. */
-  recordResponse(schema: MessageSchema, context: RequestContext, { body, reason }: ResponseDetails): void {
+  recordResponse(schema: MessageSchema, context: RequestContext, response: ResponseDetails | Uint8Array[]): void {
+    const isSuccess = !Array.isArray(response) && !response.hasErrors;
+    if (isSuccess && !this.counter.awaitsSuccess(schema.name, context.clientId)) return;
+    const { body, reason } = detailsOf(schema, context, response);
     const { clientId, connection, apiVersion } = context;
     const { name: api } = schema;
     const request = (context.body ?? {}) as Struct;

@@ -3,7 +3,7 @@
  * committed offsets.
  */
 import type { Clock } from '../../../common/base/clock.ts';
-import type { FetchRecipient } from '../listeners/fetch-history.ts';
+import type { FetchRecipient } from './fetch-history.ts';
 
 /** All replicas of a broker together retain about this many deliveries. */
 const TOTAL_DELIVERIES = 50_000;

@@ -1,6 +1,6 @@
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
-import type { Partition } from './partition.ts';
+import type { Partition } from '../partitions/partition.ts';
 
 /** A range of records in one partition that one client wrote through this broker. */
 export interface ProducerRange {
@@ -42,6 +42,7 @@ export class ProducerHistory {
   /** A ring of finished ranges. */
   readonly #pastRanges: ProducerRange[] = [];
   #next = 0;
+  readonly #latestRanges = new WeakMap<Partition, ProducerRange>();
   readonly #stats = new WeakMap<ConnectionInfo, Map<Uuid, ProduceStats>>();
   /** The connections that most recently started to produce, newest last, including closed ones. */
   readonly connections: ConnectionInfo[] = [];
@@ -49,7 +50,7 @@ export class ProducerHistory {
   /** Records an append. Most appends extend the newest range. */
   record(partition: Partition, baseOffset: number, endOffset: number, origin: ProduceOrigin): void {
     const { connection } = origin;
-    let range = partition.latestProducerRange;
+    let range = this.#latestRanges.get(partition);
     if (range?.connection === connection && range.endOffset === baseOffset) range.endOffset = endOffset;
     else {
       if (range !== undefined) {
@@ -58,7 +59,7 @@ export class ProducerHistory {
       }
       const stats = this.#statsOf(connection, partition.topicId);
       range = { partition, baseOffset, endOffset, clientId: origin.clientId, connection, stats };
-      partition.latestProducerRange = range;
+      this.#latestRanges.set(partition, range);
     }
     range.stats.recordCount += endOffset - baseOffset;
     range.stats.lastMs = origin.receivedAtMs;
@@ -88,8 +89,8 @@ export class ProducerHistory {
 
   /** Finds the client that wrote a record; undefined when it is not known. */
   find(partition: Partition, offset: number): ProducerRange | undefined {
-    const { latestProducerRange } = partition;
-    if (latestProducerRange !== undefined && includes(latestProducerRange, offset)) return latestProducerRange;
+    const latest = this.#latestRanges.get(partition);
+    if (latest !== undefined && includes(latest, offset)) return latest;
     // The newest range goes first: a new leader may have replaced records.
     for (let i = 1; i <= this.#pastRanges.length; i++) {
       const range = this.#pastRanges[(this.#next - i + MAX_PAST_RANGES) % MAX_PAST_RANGES];

@@ -1,18 +1,12 @@
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import type { ReplicaCounter } from '../partitions/partition.ts';
 
 /** Metric counters for a topic's replicas on this broker, since its start. */
-export interface Traffic {
-  appends: number;
-  /** Appends that failed with an unexpected error. */
-  failedAppends: number;
+export interface Traffic extends Record<ReplicaCounter, number> {
   recordsIn: number;
   bytesIn: number;
-  reads: number;
-  failedReads: number;
   /** The bytes that consumers read; without those of followers. */
   bytesOut: number;
-  isrShrinks: number;
-  isrExpands: number;
 }
 
 function zeroCounters(): Traffic {
