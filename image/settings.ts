@@ -7,12 +7,12 @@ import { listOf, type Properties } from '../src/common/configs/properties.ts';
 import { STANDARD_AUTHORIZER } from '../src/common/security/setup/node-properties.ts';
 import { Container } from '../src/local/compose/container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../src/local/compose/container/image-variables.ts';
-import { clusterIdVariable } from '../src/local/compose/container/images.ts';
 import { passwordOf, secretsOfImage } from '../src/local/compose/container/key-stores.ts';
 import { AUTHORIZERS } from '../src/local/compose/container/security.ts';
 import { splitWords } from '../src/local/compose/document/command-words.ts';
 import { endpointsOf } from '../src/local/compose/planning/listeners.ts';
 import { topicsOfVariable } from '../src/local/compose/planning/topics.ts';
+import { clusterIdVariable } from '../src/local/compose/project/images.ts';
 import { Volumes } from './data-directory.ts';
 
 /** The nodes of a cluster must agree on an id, also when no variable gives one. */

@@ -18,8 +18,12 @@ test('no import breaks a rule', () => {
   expect(broken.map((edge) => `${edge.from} imports ${edge.to}: ${violationOf(edge)}`)).toEqual([]);
 });
 
-test('no directories of cli import each other', () => {
-  expect(directoryCycles(IMPORTS.filter(({ from }) => isBelow(from, 'cli')))).toEqual([]);
+const WITHOUT_CYCLES = ['cli', 'local/compose'];
+
+test.each(WITHOUT_CYCLES)('no directories of %s import each other', (parent) => {
+  const imports = IMPORTS.filter(({ from }) => isBelow(from, parent));
+  expect(imports.length).toBeGreaterThan(0);
+  expect(directoryCycles(imports)).toEqual([]);
 });
 
 test('each allowed import between commands is still needed', () => {
@@ -33,6 +37,8 @@ test.each([
   ['server/log/a.ts', "export * from '../raft/b.ts';", 'a higher layer'],
   ['server/broker/listeners/a.ts', "await import(\n'../handlers/b.ts');", 'a higher layer'],
   ['server/broker/handlers/a.ts', "import '../b.ts';", 'a higher layer'],
+  ['server/broker/handlers/a.ts', "import type { B } from '../diagnostics/b.ts';", 'a higher layer'],
+  ['server/broker/force/a.ts', "import type { B } from '../diagnostics/b.ts';", 'a higher layer'],
   ['client/a.ts', "import { b } from '../server/log/b.ts';", 'not in import-control.ts'],
   ['client/a.ts', "import chalk from 'chalk';", 'not in import-control.ts'],
   ['http/a.ts', "import type { B } from '../server/broker/broker-view.ts';", undefined],

@@ -8,8 +8,8 @@ import { nodeFileSystem } from '../../../src/common/base/system/files/file-syste
 import { splitWords } from '../../../src/local/compose/document/command-words.ts';
 import { planCompose } from '../../../src/local/compose/planning/plan.ts';
 import { planInit } from '../../../src/local/compose/planning/plan-init.ts';
+import { selectServices } from '../../../src/local/compose/planning/selection.ts';
 import { readComposeFile } from '../../../src/local/compose/project/file.ts';
-import { selectServices } from '../../../src/local/compose/project/selection.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { initScript } from '../../support/scripts.ts';
 

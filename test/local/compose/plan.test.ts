@@ -7,8 +7,8 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { nodeFileSystem } from '../../../src/common/base/system/files/file-system.ts';
 import { nodeProperties } from '../../../src/local/cluster/spec/server-properties.ts';
 import type { ComposePlan, ExistingCluster, PlannedCluster } from '../../../src/local/compose/planning/plan.ts';
+import { selectServices } from '../../../src/local/compose/planning/selection.ts';
 import { readComposeFile } from '../../../src/local/compose/project/file.ts';
-import { selectServices } from '../../../src/local/compose/project/selection.ts';
 import { createTempDir, freePort, removeTempDir } from '../../support/processes.ts';
 import { planWithScripts } from '../../support/scripts.ts';
 

@@ -8,8 +8,8 @@ import { type InstanceSelection, localInstances } from '../../../instances/insta
 import { instanceIn } from '../../../instances/registry.ts';
 import type { ClusterEnvironment } from '../../../local/cluster/cluster.ts';
 import { portsOf } from '../../../local/cluster/layout.ts';
-import { serviceKindOf } from '../../../local/compose/container/images.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
+import { serviceKindOf } from '../../../local/compose/project/images.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';

@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { homeDirectory } from '../../../common/base/system/files/user-directories.ts';
-import { serviceKindOf } from '../../../local/compose/container/images.ts';
 import type { Store } from '../../../local/compose/container/stored-files.ts';
 import {
   mountOf,
@@ -13,6 +12,7 @@ import {
 } from '../../../local/compose/document/mounts.ts';
 import { mapOf } from '../../../local/compose/document/yaml-values.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
+import { serviceKindOf } from '../../../local/compose/project/images.ts';
 import type { ComposeService } from '../../../local/compose/project/service.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';

@@ -2,7 +2,7 @@
 import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { connectsToLoopback, isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
-import { serviceKindOf } from '../../../local/compose/container/images.ts';
+import { serviceKindOf } from '../../../local/compose/project/images.ts';
 import { CommandError } from '../../framework/error.ts';
 import { allNodes, type ComposeContext, isRunning, portsInUse, registriesOf, registryUrl } from './context.ts';
 import type { ToolCredentials } from './exec-credentials.ts';

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { MAX_BUFFER_BYTES } from '../../../local/compose/script/call.ts';
+import { MAX_BUFFER_BYTES } from '../../../local/compose/container/container-files.ts';
 import type { ProcessIo } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 

@@ -9,7 +9,7 @@ import type { ComposeService } from '../../../local/compose/project/service.ts';
 import type { Call, Result } from '../../../local/compose/script/call.ts';
 import { type GapKind, Gaps } from '../../../local/compose/script/gaps.ts';
 import { ScriptError, type ScriptHost } from '../../../local/compose/script/host.ts';
-import { runScript } from '../../../local/compose/script/run-script.ts';
+import { runScript } from '../../../local/compose/script/run/run-script.ts';
 import { isEndless, isReadOnly, mayDestroy, type ToolCall } from '../../../local/compose/script/tools.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';

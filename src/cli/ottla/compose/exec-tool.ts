@@ -4,8 +4,9 @@ import { startCommand } from '../../../common/base/system/processes/user-command
 import { hintText } from '../../../common/base/text/hint.ts';
 import { ottlaCommand } from '../../../local/cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../local/cluster/security/access.ts';
+import { MAX_BUFFER_BYTES } from '../../../local/compose/container/container-files.ts';
 import { execScopeVariables } from '../../../local/compose/exec-scope.ts';
-import { type FileStreams, MAX_BUFFER_BYTES, type Result, type Routes } from '../../../local/compose/script/call.ts';
+import type { FileStreams, Result, Routes } from '../../../local/compose/script/call.ts';
 import { mayDestroy, type ToolCall } from '../../../local/compose/script/tools.ts';
 import { CommandError } from '../../framework/error.ts';
 import { type ComposeContext, nodesOf } from './context.ts';

@@ -3,8 +3,8 @@
  * but without its directory. Only the services can therefore match such data to a compose file.
  */
 import { basename } from 'node:path';
-import { imageName } from '../../../local/compose/container/images.ts';
 import type { ComposeFile } from '../../../local/compose/project/file.ts';
+import { imageName } from '../../../local/compose/project/images.ts';
 import type { ComposeService } from '../../../local/compose/project/service.ts';
 
 type StoredService = Pick<ComposeService, 'name' | 'image' | 'environment' | 'ports'>;

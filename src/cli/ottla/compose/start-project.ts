@@ -30,8 +30,8 @@ import {
   quorumSettings,
 } from '../../../local/compose/planning/plan.ts';
 import { type InitPlan, planInit } from '../../../local/compose/planning/plan-init.ts';
+import { selectServices } from '../../../local/compose/planning/selection.ts';
 import { type ComposeFile, normalizeProjectName } from '../../../local/compose/project/file.ts';
-import { selectServices } from '../../../local/compose/project/selection.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { StartFlags } from '../../../node/options/table.ts';
 import { CommandError } from '../../framework/error.ts';

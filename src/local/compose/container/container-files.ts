@@ -25,8 +25,10 @@ import { dirname, isAbsolute, join, posix, sep } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { readUserFile } from '../../../common/base/text/decode.ts';
 import { hostPathOf, innermostMount, isWithin, type VolumeMount } from '../document/mounts.ts';
-import { MAX_BUFFER_BYTES } from '../script/call.ts';
 import type { ContainerStore } from './stored-files.ts';
+
+/** The limit of a pipe, a variable, and a file that is read or kept in memory. */
+export const MAX_BUFFER_BYTES = 64 * 1024 * 1024;
 
 export interface FileEntry {
   readonly kind: 'file' | 'directory' | 'link';

@@ -3,6 +3,19 @@ import type { ComposeService } from '../project/service.ts';
 import { isLikeBitnami, propertiesOf, resolvedVariables, usesPlainKafkaPrefix } from './image-variables.ts';
 import { MountedFiles } from './mounted-files.ts';
 
+/** A listener for clients, as configured in the file. */
+export interface ClientListener {
+  readonly name: string;
+  /** The port in the container. */
+  readonly port: number;
+  /** The port in advertised.listeners. Some images also listen on this port. */
+  readonly advertisedPort: number | undefined;
+  readonly securityProtocol: string;
+  readonly advertisedHost?: string | undefined;
+  /** The advertised address on the compose network; undefined for a listener that serves the host. */
+  readonly networkAddress: string | undefined;
+}
+
 /** The paths from which the images read a mounted server.properties. */
 const PROPERTIES_FILES = [
   '/mnt/shared/config/server.properties',

@@ -2,8 +2,8 @@
 import { TextError } from '../../../common/base/text/decode.ts';
 import { parseProperties, propertyOfVariable } from '../../../common/configs/properties.ts';
 import { ClusterError } from '../../cluster/layout.ts';
+import { imageName } from '../project/images.ts';
 import type { ComposeService } from '../project/service.ts';
-import { imageName } from './images.ts';
 import { type MountedFiles, UnsupportedSecurityError } from './mounted-files.ts';
 
 /** Variables that the images themselves use, or that configure a JVM. They are no broker properties. */

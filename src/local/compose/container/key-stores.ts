@@ -1,7 +1,6 @@
 /** The TLS settings of a listener, from the properties of a service and from the variables of the usual images. */
 import { posix } from 'node:path';
-import type { ClientListener } from '../planning/listeners.ts';
-import type { Container } from './container.ts';
+import type { ClientListener, Container } from './container.ts';
 import { entriesOf, trimTrailingNewlines } from './image-variables.ts';
 import { UnsupportedSecurityError } from './mounted-files.ts';
 

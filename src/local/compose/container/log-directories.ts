@@ -2,9 +2,9 @@
 import { posix } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { listOf } from '../../../common/configs/properties.ts';
+import { imageName } from '../project/images.ts';
 import type { Container } from './container.ts';
 import { usesPlainKafkaPrefix } from './image-variables.ts';
-import { imageName } from './images.ts';
 
 export interface LogDirectories {
   /** Absolute container paths. A default that depends on the image's version has several. */

@@ -11,8 +11,7 @@ import {
 import { SCRAM_MECHANISMS } from '../../../common/security/setup/node-properties.ts';
 import type { ScramUser } from '../../../common/security/setup/scram-users.ts';
 import { jaasConfig, type User } from '../../../common/security/setup/security-options.ts';
-import type { ClientListener } from '../planning/listeners.ts';
-import type { Container } from './container.ts';
+import type { ClientListener, Container } from './container.ts';
 import { usesPlainKafkaPrefix } from './image-variables.ts';
 import { candidatePathsOf } from './key-stores.ts';
 import { UnsupportedSecurityError } from './mounted-files.ts';

@@ -6,8 +6,7 @@
 import { STANDARD_AUTHORIZER, withSuperUsers } from '../../../common/security/setup/node-properties.ts';
 import { NODE_USER } from '../../../common/security/setup/security-options.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import type { ClientListener } from '../planning/listeners.ts';
-import type { Container } from './container.ts';
+import type { ClientListener, Container } from './container.ts';
 import { tlsSettings } from './key-stores.ts';
 import { UnsupportedSecurityError } from './mounted-files.ts';
 import { saslSettings } from './sasl.ts';

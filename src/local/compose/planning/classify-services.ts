@@ -1,7 +1,7 @@
 import { shellWord } from '../../../common/base/system/shell-word.ts';
 import { hintText, type Message } from '../../../common/base/text/hint.ts';
-import { type ServiceKind, serviceKindOf } from '../container/images.ts';
 import type { ComposeFile } from '../project/file.ts';
+import { type ServiceKind, serviceKindOf } from '../project/images.ts';
 import { isActive } from '../project/problems.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { InitResult } from './init-script.ts';

@@ -2,8 +2,8 @@
 import { CONTAINER_HOST, CONTAINER_HOSTS, defaultContainerPort } from '../../../common/configs/container-listener.ts';
 import { isBroker, type NodeSpec } from '../../cluster/layout.ts';
 import { containerListenerOf, containerPortsOf, withoutContainerPort } from '../../cluster/spec/container-ports.ts';
+import type { ClientListener } from '../container/container.ts';
 import type { ComposeService } from '../project/service.ts';
-import type { ClientListener } from './listeners.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';
 import type { KafkaService } from './plan-nodes.ts';
 import type { PortAllocator } from './port-allocator.ts';

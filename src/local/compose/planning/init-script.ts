@@ -6,9 +6,9 @@ import { isLocalhost } from '../../../common/base/hosts.ts';
 import { TextError } from '../../../common/base/text/decode.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ContainerFiles } from '../container/container-files.ts';
-import { serviceKindOf } from '../container/images.ts';
 import { mountsWithTmpfs } from '../document/mounts.ts';
 import type { ComposeFile } from '../project/file.ts';
+import { serviceKindOf } from '../project/images.ts';
 import type { ComposeService } from '../project/service.ts';
 import { type Call, isBuffered, type Result, SUCCESS } from '../script/call.ts';
 import { Gaps } from '../script/gaps.ts';
@@ -165,7 +165,7 @@ async function interpret(
   recorder: ToolRecorder,
   context: InitContext,
 ): Promise<string | undefined> {
-  const { runScript } = await import('../script/run-script.ts');
+  const { runScript } = await import('../script/run/run-script.ts');
   let shellError = '';
   try {
     const code = await runScript(service.command, {

@@ -1,22 +1,9 @@
 import { isLocalhost } from '../../../common/base/hosts.ts';
 import { DEFAULT_PORT } from '../../cluster/spec/plan.ts';
-import type { Container } from '../container/container.ts';
-import { serviceKindOf } from '../container/images.ts';
+import type { ClientListener, Container } from '../container/container.ts';
 import { excerpt } from '../document/parse-context.ts';
+import { serviceKindOf } from '../project/images.ts';
 import type { ComposeService } from '../project/service.ts';
-
-/** A listener for clients, as configured in the file. */
-export interface ClientListener {
-  readonly name: string;
-  /** The port in the container. */
-  readonly port: number;
-  /** The port in advertised.listeners. Some images also listen on this port. */
-  readonly advertisedPort: number | undefined;
-  readonly securityProtocol: string;
-  readonly advertisedHost?: string | undefined;
-  /** The advertised address on the compose network; undefined for a listener that serves the host. */
-  readonly networkAddress: string | undefined;
-}
 
 /** The listeners of a service, and the listeners behind its published ports. */
 export interface ServicePorts {

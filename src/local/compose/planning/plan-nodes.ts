@@ -10,8 +10,8 @@ import { COMPOSE_LAUNCHER_PROPERTIES } from '../../cluster/spec/node-configs.ts'
 import { makeNode } from '../../cluster/spec/plan.ts';
 import type { Container } from '../container/container.ts';
 import { UNSUPPORTED_PROPERTY } from '../container/image-variables.ts';
-import { clusterIdVariable, nodeIdOf } from '../container/images.ts';
 import { authorizerOf, hasSecurity, SECURITY_PROPERTY } from '../container/security.ts';
+import { clusterIdVariable, nodeIdOf } from '../project/images.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ServicePorts } from './listeners.ts';
 import type { ExistingCluster, PlannedCluster, ServiceAddress } from './plan.ts';

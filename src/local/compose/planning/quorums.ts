@@ -1,7 +1,7 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { isLocalhost, isWildcard } from '../../../common/base/hosts.ts';
 import { listOf } from '../../../common/configs/properties.ts';
-import { serviceKindOf } from '../container/images.ts';
+import { serviceKindOf } from '../project/images.ts';
 import type { ComposeService } from '../project/service.ts';
 
 /** Returns the properties that decide which cluster a broker belongs to. */

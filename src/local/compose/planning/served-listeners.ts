@@ -1,8 +1,8 @@
 import { ClusterError, type NamedListener } from '../../cluster/layout.ts';
 import { DEFAULT_PORT } from '../../cluster/spec/plan.ts';
+import type { ClientListener } from '../container/container.ts';
 import { UnsupportedSecurityError } from '../container/mounted-files.ts';
 import { hasSecurity, listenerSecurityOf } from '../container/security.ts';
-import type { ClientListener } from './listeners.ts';
 import type { KafkaService } from './plan-nodes.ts';
 
 /** A listener of one broker. */

@@ -1,11 +1,11 @@
 /** Checks the cross-references of a compose project, and decides which problems are fatal. */
 import { similarName } from '../../../common/base/text/closest.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import { serviceKindOf } from '../container/images.ts';
 import { isVolumeName } from '../document/mounts.ts';
 import type { ParseContext } from '../document/parse-context.ts';
 import { booleanOf, isMap, mapOf, namesOf, textOf, type YamlMap } from '../document/yaml-values.ts';
 import type { ComposeFile } from './file.ts';
+import { serviceKindOf } from './images.ts';
 import type { ComposeService } from './service.ts';
 
 const MAX_SHOWN = 30;

@@ -5,9 +5,6 @@ export type Route = 'stdin' | 'stdout' | 'stderr' | 'pipe' | 'file' | 'null';
 export type Routes = Readonly<Record<'stdin' | 'stdout' | 'stderr', Route>>;
 export type Variables = Readonly<Record<string, string>>;
 
-/** The limit of a pipe, a variable, and a file that is read or kept in memory. */
-export const MAX_BUFFER_BYTES = 64 * 1024 * 1024;
-
 export interface Result {
   readonly code: number;
   readonly stdout?: Buffer | string;

@@ -1,8 +1,7 @@
 /** Gives the files of a container the interface that just-bash expects. */
 import { posix } from 'node:path';
-import { type ContainerFiles, type FileEntry, fileError } from '../../container/container-files.ts';
+import { type ContainerFiles, type FileEntry, fileError, MAX_BUFFER_BYTES } from '../../container/container-files.ts';
 import { isWithin } from '../../document/mounts.ts';
-import { MAX_BUFFER_BYTES } from '../call.ts';
 import type { InterpreterFiles } from './interpreter.ts';
 
 /** Reads and writes pass the script's run, which has the devices and the placeholders. */

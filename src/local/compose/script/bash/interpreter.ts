@@ -10,7 +10,8 @@ import {
   type ResolvedCommandContext,
 } from 'just-bash/browser';
 import { messageOf } from '../../../../common/base/errors.ts';
-import { type Call, MAX_BUFFER_BYTES, type Result, shellQuote, type Variables, withCommand } from '../call.ts';
+import { MAX_BUFFER_BYTES } from '../../container/container-files.ts';
+import { type Call, type Result, shellQuote, type Variables, withCommand } from '../call.ts';
 import { placeholderIn } from '../gaps.ts';
 import { ScriptError } from '../host.ts';
 import { comparison } from './comparisons.ts';

@@ -8,6 +8,11 @@ export const HOOK_PATH = `/usr/bin/${HOOK}`;
 export const LOADED = '__ottla_loaded';
 /** Stands in for BASH_SOURCE. */
 export const FILE_VARIABLE = '__ottla_file';
+/** The programs that connect a Kafka tool to the files of its redirections. */
+export const CAN_STREAM = `${PRIVATE_PREFIX}_can_stream`;
+export const STREAM = `${PRIVATE_PREFIX}_stream`;
+/** The programs that pass their streams on to a command. */
+export const WRAPPER = /^(?:timeout|env|nohup|nice|stdbuf|sudo)$/;
 
 /** The builtins that run no other command. */
 export const PLAIN_BUILTINS = `: [ break compgen continue declare dirs exit export false getopts hash let local popd

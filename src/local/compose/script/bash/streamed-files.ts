@@ -2,9 +2,8 @@
  * just-bash holds a redirected file in memory, many times over. So `TOOL < A > B` becomes a call of the programs in
  * programs/streaming.ts, if the command turns out to be a Kafka tool: `if CAN_STREAM …; then STREAM '<' A '>' B -- TOOL; else …`.
  */
-import { CAN_STREAM, STREAM, WRAPPER } from '../programs/streaming.ts';
 import { toolNameOf } from '../tools.ts';
-import { HOOK_PATH } from './prelude.ts';
+import { CAN_STREAM, HOOK_PATH, STREAM, WRAPPER } from './prelude.ts';
 import {
   type Command,
   command,

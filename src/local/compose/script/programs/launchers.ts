@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { SUCCESS, withCommand, withInput } from '../call.ts';
 import { IMAGE_VARIABLES } from '../image.ts';
-import type { Program } from '../script-run.ts';
+import type { Program } from './script-run.ts';
 import { xargs } from './xargs.ts';
 
 /** Splits arguments at the first that is neither an option nor the value of one. */

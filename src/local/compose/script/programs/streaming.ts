@@ -1,18 +1,14 @@
 /** The programs that connect a Kafka tool to the files of its redirections. bash/streamed-files.ts puts them into a script. */
 import { posix } from 'node:path';
 import { attempt, messageOf } from '../../../../common/base/errors.ts';
-import { PRIVATE_PREFIX } from '../bash/prelude.ts';
+import { CAN_STREAM, STREAM, WRAPPER } from '../bash/prelude.ts';
 import { type Call, withCommand } from '../call.ts';
 import { placeholderIn } from '../gaps.ts';
 import { ScriptError } from '../host.ts';
 import { PROGRAM_FILE } from '../image.ts';
-import type { Program } from '../script-run.ts';
 import { isInDistribution, toolNameOf } from '../tools.ts';
+import type { Program } from './script-run.ts';
 
-export const CAN_STREAM = `${PRIVATE_PREFIX}_can_stream`;
-export const STREAM = `${PRIVATE_PREFIX}_stream`;
-/** The programs that pass their streams on to a command. */
-export const WRAPPER = /^(?:timeout|env|nohup|nice|stdbuf|sudo)$/;
 const WRAPPER_ARGUMENT = /^(?:[-\d]|\w+=|(?:SIG)?(?:INT|TERM|KILL)$)/;
 
 /** Reads `OPERATOR FILE … -- COMMAND`. Undefined when a file has expanded to several words, or to none. */

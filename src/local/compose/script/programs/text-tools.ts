@@ -1,15 +1,16 @@
 /** Runs the text tools, ottla's own and those of just-bash, and keeps an unknown input or option from yielding a wrong value. */
 import { posix } from 'node:path';
 import { systemRandom } from '../../../../common/base/random.ts';
+import { MAX_BUFFER_BYTES } from '../../container/container-files.ts';
 import { Rejection } from '../bash/rejected-forms.ts';
-import { type Call, isBuffered, MAX_BUFFER_BYTES, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
+import { type Call, isBuffered, type Result, SUCCESS, shellQuote, withInput } from '../call.ts';
 import { placeholderIn } from '../gaps.ts';
 import { ScriptError } from '../host.ts';
 import { IMAGE_VARIABLES } from '../image.ts';
-import type { Program, ScriptRun } from '../script-run.ts';
-import { runTool } from './text/run-tool.ts';
+import { OWN_TOOLS } from './own-tools.ts';
+import { runTool } from './run-tool.ts';
+import type { Program, ScriptRun } from './script-run.ts';
 import type { Tool } from './text/tool.ts';
-import { OWN_TOOLS } from './text/tools.ts';
 
 /** These programs of just-bash read stdin unless they are given a file. */
 const FILTER = /^(?:z?cat|rg|tee|nl|fold|(?:un)?expand|strings|column|base64|\w+sum|od|g(?:un)?zip)$/;

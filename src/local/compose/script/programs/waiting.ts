@@ -1,7 +1,7 @@
 /** The programs with which scripts wait. None of them opens a connection. */
 import { SUCCESS, withCommand } from '../call.ts';
-import type { Program } from '../script-run.ts';
 import { splitAtCommand } from './launchers.ts';
+import type { Program } from './script-run.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const MAX_TIMER_MS = 2 ** 31 - 1;

@@ -1,7 +1,7 @@
 /** GNU's xargs. That of just-bash loses the variables and streams of its commands. */
 import { type Result, withCommand, withInput } from '../call.ts';
 import { placeholderIn } from '../gaps.ts';
-import type { Program } from '../script-run.ts';
+import type { Program } from './script-run.ts';
 import { Options } from './text/options.ts';
 import { CONTROL_ESCAPES, linesOf } from './text/tool.ts';
 

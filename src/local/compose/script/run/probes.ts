@@ -1,16 +1,16 @@
 /** Answers the probes that bash/rewriter.ts puts into a script. */
 import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
-import { sleep } from '../../../common/base/clock.ts';
-import type { Interpreter } from './bash/interpreter.ts';
-import { reject } from './bash/rejected-forms.ts';
-import { extentOf, optionOf } from './bash/shared-input.ts';
-import { type Call, isBuffered, type Result, SUCCESS } from './call.ts';
-import { ScriptError } from './host.ts';
-import { FUNCTION_LIBRARY } from './image.ts';
-import type { ScriptRun } from './script-run.ts';
-import { toolNameOf } from './tools.ts';
-import { ABANDONED_WAIT } from './waits.ts';
+import { sleep } from '../../../../common/base/clock.ts';
+import type { Interpreter } from '../bash/interpreter.ts';
+import { reject } from '../bash/rejected-forms.ts';
+import { extentOf, optionOf } from '../bash/shared-input.ts';
+import { type Call, isBuffered, type Result, SUCCESS } from '../call.ts';
+import { ScriptError } from '../host.ts';
+import { FUNCTION_LIBRARY } from '../image.ts';
+import type { ScriptRun } from '../programs/script-run.ts';
+import { toolNameOf } from '../tools.ts';
+import { ABANDONED_WAIT } from '../waits.ts';
 
 /** A busy loop lets signals and timers through after this many probes. */
 const PROBES_PER_TURN = 50;

@@ -1,13 +1,13 @@
 /** The state of one run of a container's command, which its programs share. */
 import { posix } from 'node:path';
-import { decodeText, TextError } from '../../../common/base/text/decode.ts';
-import { fileError } from '../container/container-files.ts';
-import type { FileAccess } from './bash/file-adapter.ts';
-import { extentOf, optionOf, SharedInputs } from './bash/shared-input.ts';
-import { type Call, isBuffered, type Result } from './call.ts';
-import type { ScriptHost } from './host.ts';
-import { IMAGE_VARIABLE } from './image.ts';
-import { Waits } from './waits.ts';
+import { decodeText, TextError } from '../../../../common/base/text/decode.ts';
+import { fileError } from '../../container/container-files.ts';
+import type { FileAccess } from '../bash/file-adapter.ts';
+import { extentOf, optionOf, SharedInputs } from '../bash/shared-input.ts';
+import { type Call, isBuffered, type Result } from '../call.ts';
+import type { ScriptHost } from '../host.ts';
+import { IMAGE_VARIABLE } from '../image.ts';
+import { Waits } from '../waits.ts';
 
 export type Program = (call: Call, run: ScriptRun) => Promise<Result> | Result;
 

@@ -10,17 +10,17 @@
  *   /dev/null. just-bash does not tell its programs that.
  */
 
-import { interpreterFiles } from './bash/file-adapter.ts';
-import { Interpreter } from './bash/interpreter.ts';
-import { HOOK } from './bash/prelude.ts';
-import { type Call, isBuffered, type Result, type Route } from './call.ts';
-import { placeholderIn } from './gaps.ts';
-import type { ScriptHost } from './host.ts';
-import { setUpImage } from './image.ts';
+import { interpreterFiles } from '../bash/file-adapter.ts';
+import { Interpreter } from '../bash/interpreter.ts';
+import { HOOK } from '../bash/prelude.ts';
+import { type Call, isBuffered, type Result, type Route } from '../call.ts';
+import { placeholderIn } from '../gaps.ts';
+import type { ScriptHost } from '../host.ts';
+import { setUpImage } from '../image.ts';
+import { dispatch, PROGRAMS } from '../programs/dispatch.ts';
+import { ScriptRun } from '../programs/script-run.ts';
+import { isShell, splitAtTools } from '../tools.ts';
 import { Probes } from './probes.ts';
-import { dispatch, PROGRAMS } from './programs/dispatch.ts';
-import { ScriptRun } from './script-run.ts';
-import { isShell, splitAtTools } from './tools.ts';
 
 const TERMINATED: Result = { code: 143 };
 

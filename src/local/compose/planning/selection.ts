@@ -1,10 +1,10 @@
 import { ClusterError } from '../../cluster/layout.ts';
 import { propertiesOf } from '../container/image-variables.ts';
-import { serviceKindOf } from '../container/images.ts';
-import { clustersOf, type QuorumSettings } from '../planning/quorums.ts';
-import { clusterOfRegistry } from '../planning/schema-registry.ts';
-import type { ComposeFile } from './file.ts';
-import type { ComposeService } from './service.ts';
+import type { ComposeFile } from '../project/file.ts';
+import { serviceKindOf } from '../project/images.ts';
+import type { ComposeService } from '../project/service.ts';
+import { clustersOf, type QuorumSettings } from './quorums.ts';
+import { clusterOfRegistry } from './schema-registry.ts';
 
 /**
  * Keeps only the named services, the services that they depend on, and the other brokers of their clusters, because a quorum

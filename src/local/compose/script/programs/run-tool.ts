@@ -1,12 +1,13 @@
 /** Connects a text tool to the streams and files of a script. */
 import { posix } from 'node:path';
 import { createContext, Script } from 'node:vm';
-import { attempt } from '../../../../../common/base/errors.ts';
-import { reject } from '../../bash/rejected-forms.ts';
-import { type Call, MAX_BUFFER_BYTES, type Result, withInput } from '../../call.ts';
-import { placeholderIn } from '../../gaps.ts';
-import type { ScriptRun } from '../../script-run.ts';
-import { decode, encode, type Io, type Tool, ToolError } from './tool.ts';
+import { attempt } from '../../../../common/base/errors.ts';
+import { MAX_BUFFER_BYTES } from '../../container/container-files.ts';
+import { reject } from '../bash/rejected-forms.ts';
+import { type Call, type Result, withInput } from '../call.ts';
+import { placeholderIn } from '../gaps.ts';
+import type { ScriptRun } from './script-run.ts';
+import { decode, encode, type Io, type Tool, ToolError } from './text/tool.ts';
 
 const MAX_RUN_MS = 60_000;
 const CONTEXT = createContext();

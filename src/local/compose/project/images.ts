@@ -1,4 +1,4 @@
-import type { ComposeService } from '../project/service.ts';
+import type { ComposeService } from './service.ts';
 
 /** The kinds of services that ottla tells apart. */
 export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'other';
