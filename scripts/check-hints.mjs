@@ -1,11 +1,12 @@
 // Fails where `src` converts a Hint to a string implicitly, which loses its commands, or looks one up by identity.
 // TypeScript itself allows both for any object.
-import { relative, sep } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SyntaxKind } from 'typescript/unstable/ast';
 import { API } from 'typescript/unstable/sync';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const FIXTURE = 'test/tidy/hint-misuses.ts';
 
 const elementsOf = (node) => (node.kind === SyntaxKind.ArrayLiteralExpression ? [...node.elements] : node);
 
@@ -44,20 +45,35 @@ function hasHint(type) {
   return resultsByTypeId.get(type.id);
 }
 
-for (const name of program.getSourceFileNames()) {
-  const path = relative(root, name);
-  if (!path.startsWith(`src${sep}`)) continue;
-  const file = program.getSourceFile(name);
+/** The numbers of the lines that misuse a Hint. */
+function misusesIn(file) {
   const expressions = [];
   file.forEachChild(function visit(node) {
     expressions.push(...operandsOf(node));
     node.forEachChild(visit);
   });
-  for (const [i, type] of checker.getTypeAtLocation(expressions).entries()) {
-    if (type === undefined || !hasHint(type)) continue;
-    const line = file.text.slice(0, expressions[i].end).split('\n').length;
-    console.error(`${path}:${line}: this may be a Hint; use hintText, joinMessages, uniqueMessages or toString()`);
-    process.exitCode = 1;
-  }
+  const types = checker.getTypeAtLocation(expressions);
+  return expressions
+    .filter((_, i) => types[i] !== undefined && hasHint(types[i]))
+    .map(({ end }) => file.text.slice(0, end).split('\n').length);
 }
+
+function fail(message) {
+  console.error(message);
+  process.exitCode = 1;
+}
+
+for (const name of program.getSourceFileNames()) {
+  const path = relative(root, name);
+  if (!path.startsWith(`src${sep}`)) continue;
+  for (const line of misusesIn(program.getSourceFile(name)))
+    fail(`${path}:${line}: this may be a Hint; use hintText, joinMessages, uniqueMessages or toString()`);
+}
+
+// A check that finds nothing would pass, too.
+const fixture = program.getSourceFile(join(root, FIXTURE));
+const marked = fixture.text.split('\n').flatMap((line, i) => (line.includes('// rejected') ? i + 1 : []));
+const found = misusesIn(fixture);
+if (`${found}` !== `${marked}`)
+  fail(`${FIXTURE}: this check is broken; it rejects the lines [${found}], not [${marked}]`);
 api.close();
