@@ -64,7 +64,7 @@ export class RecordOutput {
     this.#commits = commits;
     this.#isPipe = !io.terminal.stdout && io.terminal.isStdoutFile !== true;
     this.#maxBytes = commits ? MAX_GROUP_WRITE_BYTES : Number.POSITIVE_INFINITY;
-    this.buffer = new OutputBuffer((chunk) => this.#send(chunk), undefined, this.#pool.take);
+    this.buffer = new OutputBuffer((chunk) => this.#send(chunk), undefined, this.#pool.allocate);
   }
 
   /** Call this after each record in {@link buffer}. Returns false when the poll must end. */

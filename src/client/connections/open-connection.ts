@@ -91,7 +91,7 @@ export async function openConnection(
       onBytes = receive;
       return opened.socket.on('data', receive);
     },
-    ...(pool && { allocate: pool.take, alwaysCopy: true }),
+    ...(pool && { allocate: pool.allocate, alwaysCopy: true }),
     ...(reusesMemory && { allocate: reusingAllocator() }),
   });
   const version = olderVersion ?? versionCache.initialVersionFor(node);

@@ -1,31 +1,73 @@
-/** Smaller buffers are not worth keeping. */
-const MIN_POOLED_BYTES = 64 * 1024;
-const MAX_FREE_BYTES = 16 * 1024 * 1024;
+import type { MessagePort } from 'node:worker_threads';
+
+const MIN_POOLED_BYTES = 16 * 1024;
+const MAX_POOLED_BYTES = 4 * 1024 * 1024;
+const DEFAULT_MAX_FREE_BYTES = 8 * 1024 * 1024;
+
+let closedPort: MessagePort | undefined;
 
 /**
- * A pool of large buffers. V8 runs a full GC whenever enough external memory was allocated. For a tool that streams
- * hundreds of megabytes, that takes as long as its real work. A buffer that is not released is collected as usual.
+ * Frees a buffer's memory at once: a message to a closed port is dropped with its buffers. The garbage collector would
+ * free it at its next full collection, which may take hours on an idle broker.
+ */
+function freeImmediately(buffer: ArrayBuffer): void {
+  if (closedPort === undefined) {
+    const { port1, port2 } = new MessageChannel();
+    port2.close();
+    closedPort = port1;
+  }
+  closedPort.postMessage(undefined, [buffer]);
+}
+
+/**
+ * A pool of large buffers that are reused. A new buffer costs page faults, and V8 counts it as external memory, which
+ * triggers garbage collection: a broker or a tool that moves a gigabyte in new buffers collects hundreds of times.
  */
 export class BufferPool {
+  readonly #maxFreeBytes: number;
+  /** Free buffers by the exponent of their size. */
+  readonly #free: Buffer[][] = [];
   readonly #inUse = new WeakSet<ArrayBufferLike>();
-  /** The oldest first. */
-  readonly #free: ArrayBufferLike[] = [];
+  #freeBytes = 0;
 
-  /** An uninitialized buffer of exactly this size. */
-  readonly take = (sizeBytes: number): Buffer => {
+  constructor(maxFreeBytes = DEFAULT_MAX_FREE_BYTES) {
+    this.#maxFreeBytes = maxFreeBytes;
+  }
+
+  /** The size of all free buffers in the pool. */
+  get freeBytes(): number {
+    return this.#freeBytes;
+  }
+
+  /** Returns an uninitialized buffer of `sizeBytes`. A buffer that is never released is garbage-collected. */
+  readonly allocate = (sizeBytes: number): Buffer => {
     if (sizeBytes < MIN_POOLED_BYTES) return Buffer.allocUnsafe(sizeBytes);
-    const at = this.#free.findLastIndex(({ byteLength }) => byteLength >= sizeBytes && byteLength <= 4 * sizeBytes);
-    // Spare capacity lets the memory be reused when the sizes vary a little.
-    const [memory = Buffer.allocUnsafeSlow(Math.ceil(sizeBytes * 1.25)).buffer] =
-      at < 0 ? [] : this.#free.splice(at, 1);
-    this.#inUse.add(memory);
-    return Buffer.from(memory, 0, sizeBytes);
+    const exponent = 32 - Math.clz32(sizeBytes - 1);
+    const isPooled = sizeBytes <= MAX_POOLED_BYTES;
+    const free = isPooled ? this.#free[exponent]?.pop() : undefined;
+    if (free !== undefined) this.#freeBytes -= free.length;
+    const backing = free ?? Buffer.allocUnsafeSlow(isPooled ? 2 ** exponent : sizeBytes);
+    this.#inUse.add(backing.buffer);
+    return backing.subarray(0, sizeBytes);
   };
 
-  /** Returns the memory behind `view` to the pool. None of it may be used afterwards. Ignores memory from elsewhere. */
-  release(view: Buffer): void {
-    if (!this.#inUse.delete(view.buffer)) return;
-    this.#free.push(view.buffer);
-    while (this.#free.reduce((sum, { byteLength }) => sum + byteLength, 0) > MAX_FREE_BYTES) this.#free.shift();
+  /**
+   * Returns a buffer, or a slice of one, to this pool. The memory is freed when the pool is full. The caller must not
+   * use any part of the buffer afterwards.
+   */
+  release(bytes: Uint8Array): void {
+    const { buffer } = bytes;
+    if (!this.#inUse.delete(buffer)) return;
+    const { byteLength } = buffer;
+    if (byteLength > MAX_POOLED_BYTES || this.#freeBytes + byteLength > this.#maxFreeBytes) {
+      if (buffer instanceof ArrayBuffer) freeImmediately(buffer);
+      return;
+    }
+    const exponent = 31 - Math.clz32(byteLength);
+    const free = this.#free[exponent];
+    const backing = Buffer.from(buffer);
+    if (free === undefined) this.#free[exponent] = [backing];
+    else free.push(backing);
+    this.#freeBytes += byteLength;
   }
 }

@@ -3,9 +3,9 @@
  * about to be rejected, and Kafka requests pay nothing for it. A socket.request.max.bytes above 1.19 GB turns HTTP off.
  */
 
+import type { BufferPool } from '../../../common/base/buffer-pool.ts';
 import { EMPTY_BUFFER } from '../../../common/base/bytes.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
-import type { NetworkBufferPool } from './buffer-pool.ts';
 import { FOUR_LETTER_COMMANDS } from './four-letter-commands.ts';
 import type { ByteReader } from './tcp-server.ts';
 
@@ -30,7 +30,7 @@ export const receiveBuffer: Buffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES
 export class FrameReader implements ByteReader {
   /** Larger frames are rejected before any allocation. */
   maxFrameBytes: number;
-  readonly #pool: NetworkBufferPool;
+  readonly #pool: BufferPool;
   readonly #onFrame: (frame: Buffer) => void;
   readonly #sizePrefix = Buffer.alloc(4);
   /** The received bytes of a size field that was split between two reads. */
@@ -45,7 +45,7 @@ export class FrameReader implements ByteReader {
   /**
    * @param onFrame gets each frame without its size field; {@link isBorrowed} tells whether it may be kept
    */
-  constructor(maxFrameBytes: number, pool: NetworkBufferPool, onFrame: (frame: Buffer) => void) {
+  constructor(maxFrameBytes: number, pool: BufferPool, onFrame: (frame: Buffer) => void) {
     this.maxFrameBytes = maxFrameBytes;
     this.#pool = pool;
     this.#onFrame = onFrame;

@@ -3,8 +3,9 @@
  * response until the client has read it. Each connection has a share within which it is always read, so a new
  * connection can always make progress.
  */
+
+import { BufferPool } from '../../../common/base/buffer-pool.ts';
 import type { Clock, Timer } from '../../../common/base/clock.ts';
-import { NetworkBufferPool } from './buffer-pool.ts';
 
 /** The smallest share of a connection. */
 const MIN_SHARE_BYTES = 64 * 1024;
@@ -82,7 +83,7 @@ export class MemoryAccount {
  */
 export class NetworkMemory {
   readonly limitBytes: number;
-  readonly buffers = new NetworkBufferPool();
+  readonly buffers = new BufferPool();
   readonly #clock: Clock;
   readonly #accounts = new Set<MemoryAccount>();
   #usedBytes = 0;

@@ -1,3 +1,4 @@
+import type { BufferPool } from '../../../common/base/buffer-pool.ts';
 import type { Callback } from '../../../common/base/callback.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import { errorCodeOf, errorInfo } from '../../../common/protocol/error-codes.ts';
@@ -9,7 +10,6 @@ import type { DeliverySettings } from '../../share/partition/settings.ts';
 import { SharePartition, type SharePartitionHost } from '../../share/partition/share-partition.ts';
 import { type InclusiveOffsetRange, InFlightWindow, sizeOf } from '../../share/partition/window.ts';
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
-import type { NetworkBufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
 
@@ -37,7 +37,7 @@ export interface ShareListener {
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
-  readonly buffers: NetworkBufferPool;
+  readonly buffers: BufferPool;
   readonly diagnostics: ShareListener;
   readonly includesPartialBatch: boolean;
 }

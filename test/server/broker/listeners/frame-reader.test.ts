@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
+import { BufferPool } from '../../../../src/common/base/buffer-pool.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { NetworkBufferPool } from '../../../../src/server/broker/listeners/buffer-pool.ts';
 import { FrameReader, isBorrowed, receiveBuffer } from '../../../../src/server/broker/listeners/frame-reader.ts';
 import { type AcceptedStream, type ByteReader, tcpListen } from '../../../../src/server/broker/listeners/tcp-server.ts';
 import { seedOf } from '../../../support/seeds.ts';
@@ -33,7 +33,7 @@ test.each([
     framed([Buffer.from(`${'00'.repeat(12)}00007530${'00'.repeat(8)}00000010${'00'.repeat(17)}`, 'hex')]),
   ],
 ])("%s is recognized as ZooKeeper's protocol", (_, bytes) => {
-  const reader = new FrameReader(1000, new NetworkBufferPool(), () => {});
+  const reader = new FrameReader(1000, new BufferPool(), () => {});
   expect(() => receive(reader, bytes, () => bytes.length)).toThrow('uses the ZooKeeper protocol');
 });
 
@@ -43,7 +43,7 @@ describe('frames that are received into shared memory', () => {
     const random = seededRandom(seedOf(11));
     const bodies = Array.from({ length: 40 }, () => random.bytes(random.int(3) === 0 ? 0 : random.int(150_000)));
     const stream = framed(bodies);
-    const pool = new NetworkBufferPool();
+    const pool = new BufferPool();
     for (const longest of [7000, 100_000, 1_000_000]) {
       const frames: Buffer[] = [];
       const reader = new FrameReader(200_000, pool, (frame) => {
@@ -58,7 +58,7 @@ describe('frames that are received into shared memory', () => {
 
   test('a small frame is borrowed memory, a frame from several reads is not', () => {
     const borrowed: boolean[] = [];
-    const reader = new FrameReader(1000, new NetworkBufferPool(), (frame) => borrowed.push(isBorrowed(frame)));
+    const reader = new FrameReader(1000, new BufferPool(), (frame) => borrowed.push(isBorrowed(frame)));
     const stream = framed([Buffer.alloc(10), Buffer.alloc(20)]);
     receive(reader, stream, () => 20);
     expect(borrowed).toEqual([true, false]);
@@ -66,7 +66,7 @@ describe('frames that are received into shared memory', () => {
 
   test('most of a large frame is read directly into its own buffer', () => {
     let frame: Buffer | undefined;
-    const reader = new FrameReader(1_000_000, new NetworkBufferPool(), (whole) => {
+    const reader = new FrameReader(1_000_000, new BufferPool(), (whole) => {
       frame = whole;
     });
     const body = seededRandom(3).bytes(500_000);
@@ -80,7 +80,7 @@ describe('frames that are received into shared memory', () => {
   });
 
   test('the buffer of a large frame grows with the received bytes, and is released when the rest never arrives', () => {
-    const pool = new NetworkBufferPool(Number.POSITIVE_INFINITY);
+    const pool = new BufferPool(Number.POSITIVE_INFINITY);
     const reader = new FrameReader(100_000_000, pool, () => {});
     const body = Buffer.alloc(99_000_000);
     const stream = framed([body]);
@@ -99,44 +99,11 @@ describe('frames that are received into shared memory', () => {
     ['negative', 'ffffffff'],
   ])('a size %s is rejected before the frame arrives, also when the size arrives byte by byte', (_name, hex) => {
     for (const length of [4, 1]) {
-      const reader = new FrameReader(100, new NetworkBufferPool(), () => {});
+      const reader = new FrameReader(100, new BufferPool(), () => {});
       expect(() => receive(reader, Buffer.from(hex, 'hex'), () => length)).toThrow(
         expect.objectContaining({ errorName: 'INVALID_REQUEST' }),
       );
     }
-  });
-});
-
-describe('reused buffers', () => {
-  test('a buffer is lent again only after it was given back', () => {
-    const pool = new NetworkBufferPool();
-    const first = pool.allocate(100_000);
-    const second = pool.allocate(100_000);
-    expect(second.buffer).not.toBe(first.buffer);
-    pool.release(first.subarray(10, 20));
-    pool.release(first);
-    expect(pool.freeBytes).toBe(131_072);
-    expect(pool.allocate(70_000).buffer).toBe(first.buffer);
-    expect(pool.allocate(70_000).buffer).not.toBe(first.buffer);
-  });
-
-  test('foreign and small buffers are left to the garbage collector', () => {
-    const pool = new NetworkBufferPool();
-    const foreign = Buffer.alloc(100_000);
-    const small = pool.allocate(100);
-    pool.release(foreign);
-    pool.release(small);
-    expect(pool.freeBytes).toBe(0);
-    expect([foreign.length, small.length]).toEqual([100_000, 100]);
-  });
-
-  test('buffers above the limit and very large buffers are released to the system at once', () => {
-    const pool = new NetworkBufferPool(200_000);
-    const lent = [pool.allocate(100_000), pool.allocate(100_000), pool.allocate(5_000_000)];
-    for (const buffer of lent) pool.release(buffer);
-    expect(pool.freeBytes).toBe(131_072);
-    // A buffer whose memory was released has length 0.
-    expect(lent.map((buffer) => buffer.length)).toEqual([100_000, 0, 0]);
   });
 });
 
