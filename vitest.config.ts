@@ -22,11 +22,12 @@ const SLOW = filesOfTier('ci');
 const WITHOUT_DIAGNOSTICS = IS_FULL_RUN
   ? [
       'test/server/broker/*.test.ts',
-      'test/server/broker/{listeners,quotas,requests,share,tls}/*.test.ts',
+      'test/server/broker/{listeners,quotas,requests,share}/*.test.ts',
+      'test/server/broker/tls/handshakes.test.ts',
       'test/server/group-coordinator/**/*.test.ts',
       'test/server/share/state/brokers.test.ts',
     ]
-  : ['test/server/broker/{listener-modes,produce-order,fetch,consumer-groups}.test.ts'];
+  : ['test/server/broker/{listener-modes,produce-order,consumer-groups}.test.ts'];
 
 const allBelow = (directory: string): string[] => [`${directory}/**/*.test.ts`, `${directory}/**/*.isolated.test.ts`];
 
@@ -63,6 +64,8 @@ export default defineConfig(() => {
             ...IN_PROCESS,
             name: `slow:${listenerMode}`,
             include: WITHOUT_DIAGNOSTICS,
+            // These test no responses.
+            exclude: ['**/{events,group-history-limits,startup-hints}.test.ts'],
             setupFiles: [...IN_PROCESS.setupFiles, 'test/runner/listener-mode.ts'],
             provide: { listenerMode },
           },

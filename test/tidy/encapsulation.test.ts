@@ -10,6 +10,15 @@ test('only tests use the internals of a broker', () => {
   expect(pathsWith(/(?<!['`][\w.]+)\.internals\b|[{,] internals\b/)).toEqual([]);
 });
 
+test("only the diagnostics and the views read the coordinator's histories", () => {
+  expect(pathsWith(/\.events\.(?:histories|eventsOf)\b|\bcoordinator\.(?:events;|recentCommits\b)/).sort()).toEqual([
+    'server/broker/diagnostics/consumption-view.ts',
+    'server/broker/facades.ts',
+    'server/broker/node-components.ts',
+    'server/broker/recent-view.ts',
+  ]);
+});
+
 test("no file that is loaded on demand imports the code of the broker's entry", () => {
   expect(pathsWith(/^import \{[^}]*\} from '[./]+\/server\/broker\/index\.ts'/m).sort()).toEqual([
     'node/start-node.ts',

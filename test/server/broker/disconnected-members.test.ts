@@ -13,6 +13,7 @@ import {
 import { ServerConnection } from '../../../src/server/broker/listeners/connection.ts';
 import { TICK_MS } from '../../../src/server/group-coordinator/disconnected-members.ts';
 import { ManualClock } from '../../support/clock.ts';
+import { hasDiagnostics } from '../../support/listener-modes.ts';
 import { type KafkaConnection, readAll } from '../../support/raw-client.ts';
 import { skipTime } from '../../support/skip-time.ts';
 import { until } from '../../support/wait.ts';
@@ -51,56 +52,59 @@ async function withMember(likeKafka = false) {
   return { broker, connection, isReplaced, grace };
 }
 
-test('the doctor notes for a while that the application did not leave, and how long Kafka waits', async () => {
-  const { broker, isReplaced } = await withMember();
-  expect(await isReplaced()).toBe(true);
-  const notes = async () => (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
-  expect(await notes()).toMatchObject([
-    {
-      severity: 'note',
-      about: { group: 'g' },
-      sentence: expect.stringMatching(/"raw" .*did not leave group "g".* 45 s/),
-    },
-  ]);
-  skipTime(3_600_000);
-  expect(await notes()).toEqual([]);
-});
-
-test('when the member was alive, the doctor says that its connection was lost, and does not blame it', async () => {
-  const { broker, isReplaced } = await withMember();
-  expect(await isReplaced()).toBe(true);
-  await join(await connect(broker), 'first');
-  const notes = (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
-  expect(notes).toMatchObject([{ severity: 'note', about: { group: 'g', client: 'raw' } }]);
-  expect(notes[0]?.sentence).toMatch(/lost its connection while it was running.* keep their sessions/);
-  expect(notes[0]?.sentence).not.toMatch(/did not leave|close the consumer/);
-});
-
-test.each([
-  ['before the restarts', true],
-  ['after the restarts', false],
-  ['never', false],
-])('when a record is written %s, restarts without leaving are a crash loop: %s', async (written, isCrashLoop) => {
-  let { broker, connection, grace } = await withMember();
-  await connection.send(offsetCommitRequest, offsetCommitResponse, 9, {
-    groupId: 'g',
-    memberId: 'first',
-    generationIdOrMemberEpoch: 2,
-    topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 0 }] }],
+if (hasDiagnostics())
+  test('the doctor notes for a while that the application did not leave, and how long Kafka waits', async () => {
+    const { broker, isReplaced } = await withMember();
+    expect(await isReplaced()).toBe(true);
+    const notes = async () => (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
+    expect(await notes()).toMatchObject([
+      {
+        severity: 'note',
+        about: { group: 'g' },
+        sentence: expect.stringMatching(/"raw" .*did not leave group "g".* 45 s/),
+      },
+    ]);
+    skipTime(3_600_000);
+    expect(await notes()).toEqual([]);
   });
-  if (written === 'before the restarts') await broker.produce('t', ['a']);
-  for (const memberId of ['second', 'third', 'fourth']) {
-    connection.socket.end();
-    await connection.closed;
-    connection = await connect(broker);
-    await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
-    skipTime(5000);
-    grace.advance(5000);
-    await join(connection, memberId);
-  }
-  if (written === 'after the restarts') await broker.produce('t', ['a']);
-  expect((await broker.doctor()).some(({ rule }) => rule === 'member-crashes')).toBe(isCrashLoop);
-});
+
+if (hasDiagnostics())
+  test('when the member was alive, the doctor says that its connection was lost, and does not blame it', async () => {
+    const { broker, isReplaced } = await withMember();
+    expect(await isReplaced()).toBe(true);
+    await join(await connect(broker), 'first');
+    const notes = (await broker.doctor()).filter(({ rule }) => rule === 'relies-on-kindness');
+    expect(notes).toMatchObject([{ severity: 'note', about: { group: 'g', client: 'raw' } }]);
+    expect(notes[0]?.sentence).toMatch(/lost its connection while it was running.* keep their sessions/);
+    expect(notes[0]?.sentence).not.toMatch(/did not leave|close the consumer/);
+  });
+
+if (hasDiagnostics())
+  test.each([
+    ['before the restarts', true],
+    ['after the restarts', false],
+    ['never', false],
+  ])('when a record is written %s, restarts without leaving are a crash loop: %s', async (written, isCrashLoop) => {
+    let { broker, connection, grace } = await withMember();
+    await connection.send(offsetCommitRequest, offsetCommitResponse, 9, {
+      groupId: 'g',
+      memberId: 'first',
+      generationIdOrMemberEpoch: 2,
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 0 }] }],
+    });
+    if (written === 'before the restarts') await broker.produce('t', ['a']);
+    for (const memberId of ['second', 'third', 'fourth']) {
+      connection.socket.end();
+      await connection.closed;
+      connection = await connect(broker);
+      await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+      skipTime(5000);
+      grace.advance(5000);
+      await join(connection, memberId);
+    }
+    if (written === 'after the restarts') await broker.produce('t', ['a']);
+    expect((await broker.doctor()).some(({ rule }) => rule === 'member-crashes')).toBe(isCrashLoop);
+  });
 
 test('with likeKafka, the member keeps its session', async () => {
   expect(await (await withMember(true)).isReplaced()).toBe(false);

@@ -17,6 +17,7 @@ import { forEachRecord } from '../../../src/common/records/record-cursor.ts';
 import { decodeRecord } from '../../../src/server/group-coordinator/group-records.ts';
 import { batchOf, NO_RETENTION_CHECK, T0 } from '../../support/batches.ts';
 import { createKafka } from '../../support/kafkajs.ts';
+import { hasDiagnostics } from '../../support/listener-modes.ts';
 import { consumedMessages, messageOf, messageSetOf, OLD_CODECS } from '../../support/message-sets.ts';
 import { ottla } from '../../support/ottla.ts';
 import { QuotaClient } from '../../support/quota-client.ts';
@@ -166,24 +167,26 @@ describe('Fetch', () => {
     expect(consumedMessages((await waiting).records)).toMatchObject([{ offset: 2, value: 'second' }]);
   });
 
-  test('a group that stays before the last transaction marker has no lag', async () => {
-    const { broker, connection } = await withTopic();
-    await produceInTransaction(broker.bootstrapServers);
-    for (const offset of [0, 1, 1]) await fetch(connection, 2, offset);
-    await commit(connection, broker.bootstrapServers);
-    const records = { read: 1, waiting: 0, skipped: 0, unknown: 0 };
-    expect(await describeGroup(broker.bootstrapServers)).toMatchObject({ lag: 0, records });
-  });
+  if (hasDiagnostics())
+    test('a group that stays before the last transaction marker has no lag', async () => {
+      const { broker, connection } = await withTopic();
+      await produceInTransaction(broker.bootstrapServers);
+      for (const offset of [0, 1, 1]) await fetch(connection, 2, offset);
+      await commit(connection, broker.bootstrapServers);
+      const records = { read: 1, waiting: 0, skipped: 0, unknown: 0 };
+      expect(await describeGroup(broker.bootstrapServers)).toMatchObject({ lag: 0, records });
+    });
 
-  test('the doctor names a batch that is too large for a consumer before v3', async () => {
-    const { broker, connection } = await withTopic();
-    await produceBatch(connection, 't', 0, ['x'.repeat(40_000)]);
-    expect((await fetch(connection, 2, 0)).records).toHaveLength(0);
-    const sentence = expect.stringMatching(/stuck in t-0 at a batch of 40072 bytes.* fetch size of 30000/);
-    expect(await broker.doctor()).toContainEqual(expect.objectContaining({ rule: 'old-client', sentence }));
-    skipTime(301_000);
-    expect(await broker.doctor()).not.toContainEqual(expect.objectContaining({ sentence }));
-  });
+  if (hasDiagnostics())
+    test('the doctor names a batch that is too large for a consumer before v3', async () => {
+      const { broker, connection } = await withTopic();
+      await produceBatch(connection, 't', 0, ['x'.repeat(40_000)]);
+      expect((await fetch(connection, 2, 0)).records).toHaveLength(0);
+      const sentence = expect.stringMatching(/stuck in t-0 at a batch of 40072 bytes.* fetch size of 30000/);
+      expect(await broker.doctor()).toContainEqual(expect.objectContaining({ rule: 'old-client', sentence }));
+      skipTime(301_000);
+      expect(await broker.doctor()).not.toContainEqual(expect.objectContaining({ sentence }));
+    });
 
   test('a long poll at such a batch waits, here for another partition', async () => {
     const { broker, connection } = await withTopic({ topics: [{ name: 't', partitions: 2 }] });
@@ -227,26 +230,27 @@ test('quotas throttle old producers and consumers', async () => {
   expect(fetched.throttleTimeMs).toBeGreaterThan(0);
 });
 
-test.each([0, 1])(
-  'fault rules apply, and the doctor misses a rejected message of format %i until its retry',
-  async (magic) => {
-    const { broker, connection } = await withTopic({ config });
-    const losses = async () => (await broker.doctor()).filter(({ rule }) => rule === 'writes-lost');
-    for (const api of ['Produce', 'Fetch'] as const)
-      await broker.fault({ api, topic: 't', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
-    const rejected = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER };
-    const records = messageSetOf(magic, 'gzip', [{ value: 'a' }, { value: 'b' }]);
-    expect(await fetch(connection, 2 * magic, 0)).toMatchObject(rejected);
-    expect(await produce(connection, 2 * magic, records)).toMatchObject(rejected);
-    expect((await until('the loss is seen', async () => (await losses())[0])).sentence).toContain(' 2 records ');
-    await produce(connection, 2 * magic, records);
-    await until('the retry is seen', async () => (await losses()).length === 0);
-    // This time the retry comes before the first search.
-    await broker.fault({ api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
-    for (const _ of [0, 1]) await produce(connection, 2 * magic, messageOf(magic, { value: 'c' }));
-    expect(await losses()).toEqual([]);
-  },
-);
+if (hasDiagnostics())
+  test.each([0, 1])(
+    'fault rules apply, and the doctor misses a rejected message of format %i until its retry',
+    async (magic) => {
+      const { broker, connection } = await withTopic({ config });
+      const losses = async () => (await broker.doctor()).filter(({ rule }) => rule === 'writes-lost');
+      for (const api of ['Produce', 'Fetch'] as const)
+        await broker.fault({ api, topic: 't', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
+      const rejected = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER };
+      const records = messageSetOf(magic, 'gzip', [{ value: 'a' }, { value: 'b' }]);
+      expect(await fetch(connection, 2 * magic, 0)).toMatchObject(rejected);
+      expect(await produce(connection, 2 * magic, records)).toMatchObject(rejected);
+      expect((await until('the loss is seen', async () => (await losses())[0])).sentence).toContain(' 2 records ');
+      await produce(connection, 2 * magic, records);
+      await until('the retry is seen', async () => (await losses()).length === 0);
+      // This time the retry comes before the first search.
+      await broker.fault({ api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER', times: 1 });
+      for (const _ of [0, 1]) await produce(connection, 2 * magic, messageOf(magic, { value: 'c' }));
+      expect(await losses()).toEqual([]);
+    },
+  );
 
 test('a consumer makes progress under a quota that its converted messages exceed', async () => {
   const { broker, connection } = await withTopic({ config });
@@ -314,16 +318,17 @@ test("a commit without a time stores the broker's, from which it expires", async
   expect(times[1]).toBeGreaterThanOrEqual(startMs);
 });
 
-test('the diagnostics see that an old consumer starts at the end, and count its records', async () => {
-  const node = await (await cluster.plan([{ id: 1, roles: 'broker,controller' }])).start(1);
-  const connection = await cluster.connect(node);
-  await new QuotaClient(connection, 'app').create(0, { t: 1 });
-  await until('the topic has a leader', () => node.internals.replicaManager.get('t', 0)?.isLeader);
-  const topics = [{ name: 't', partitions: [{ timestamp: -1 }] }];
-  await connection.send(listOffsetsRequest, listOffsetsResponse, 0, { replicaId: -1, topics });
-  await produceBatch(connection, 't', 0, ['a', 'b', 'c']);
-  await fetch(connection, 0, 0);
-  const partition = node.internals.diagnostics.replicas.of(node.internals.replicaManager.getOrThrow('t', 0));
-  expect(partition.deliveries.all).toMatchObject([{ isFromEnd: true, endOffset: 3 }]);
-  expect(partition.recentOffsets.totals.recordsOut).toBe(3);
-});
+if (hasDiagnostics())
+  test('the diagnostics see that an old consumer starts at the end, and count its records', async () => {
+    const node = await (await cluster.plan([{ id: 1, roles: 'broker,controller' }])).start(1);
+    const connection = await cluster.connect(node);
+    await new QuotaClient(connection, 'app').create(0, { t: 1 });
+    await until('the topic has a leader', () => node.internals.replicaManager.get('t', 0)?.isLeader);
+    const topics = [{ name: 't', partitions: [{ timestamp: -1 }] }];
+    await connection.send(listOffsetsRequest, listOffsetsResponse, 0, { replicaId: -1, topics });
+    await produceBatch(connection, 't', 0, ['a', 'b', 'c']);
+    await fetch(connection, 0, 0);
+    const partition = node.internals.diagnostics.replicas.of(node.internals.replicaManager.getOrThrow('t', 0));
+    expect(partition.deliveries.all).toMatchObject([{ isFromEnd: true, endOffset: 3 }]);
+    expect(partition.recentOffsets.totals.recordsOut).toBe(3);
+  });

@@ -6,6 +6,7 @@ import { alterConfigsRequest, alterConfigsResponse } from '../../../src/common/p
 import { startBroker } from '../../../src/index.ts';
 import { Nodes } from '../../common/security/sasl/harness.ts';
 import { batchOf } from '../../support/batches.ts';
+import { hasDiagnostics } from '../../support/listener-modes.ts';
 import { ottla } from '../../support/ottla.ts';
 import { connectTo } from '../../support/raw-client.ts';
 
@@ -66,11 +67,12 @@ test('values are validated, and only an accepted one is reported', async () => {
   expect(nodes.linesWith(/Kafka 4/)).toEqual([]);
   for (const version of ['0.10.0', '0.9.0.1', '2.8.x.y', '4.0-IV0', ' 2.8-IV1 ', '3.7-IV4', '1.0.2'])
     expect(await replace({ [FORMAT]: version })).toBeNull();
-  expect(nodes.linesWith(/Kafka 4/)).toEqual([
-    expect.stringMatching(
-      /^WARN client "raw".* sets the topic config message.format.version.*Kafka 4 answers INVALID_CONFIG/,
-    ),
-  ]);
+  if (hasDiagnostics())
+    expect(nodes.linesWith(/Kafka 4/)).toEqual([
+      expect.stringMatching(
+        /^WARN client "raw".* sets the topic config message.format.version.*Kafka 4 answers INVALID_CONFIG/,
+      ),
+    ]);
 });
 
 test('the difference limits timestamps on each side that has no limit of its own', async () => {
@@ -105,7 +107,7 @@ test.each([
   await output(`topics alter t --delete-config ${CONVERSION} -X client.id=other`);
   expect(await output('kafka-configs --describe --all --topic t')).not.toMatch(ANY_REMOVED);
   expect(converts()).toBe(true);
-  expect(nodes.linesWith(/Kafka 4/)).toHaveLength(1);
+  if (hasDiagnostics()) expect(nodes.linesWith(/Kafka 4/)).toHaveLength(1);
 });
 
 test('like Kafka 4.4, a broker rejects them and ignores stored ones, which stay', async () => {

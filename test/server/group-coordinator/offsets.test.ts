@@ -2,6 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
+import { hasDiagnostics } from '../../support/listener-modes.ts';
 import { GroupHarness } from './harness.ts';
 import { joinRequest, joinWithId, stableGroup, stateOf } from './members.ts';
 
@@ -321,14 +322,15 @@ test('an unknown group is Dead, from version 6 on with an error', () => {
   });
 });
 
-test('the highest offset of a rewound group is known after a load', () => {
-  const before = new GroupHarness().load();
-  for (const offset of [9, 3]) commit(before, offset);
-  const after = new GroupHarness().load(before.log);
-  const committed = vi.spyOn(after.coordinator.events.histories, 'recordCommit');
-  commit(after, 4);
-  expect(committed.mock.calls.map(([, , , slot]) => slot?.peakOffset)).toEqual([9]);
-});
+if (hasDiagnostics())
+  test('the highest offset of a rewound group is known after a load', () => {
+    const before = new GroupHarness().load();
+    for (const offset of [9, 3]) commit(before, offset);
+    const after = new GroupHarness().load(before.log);
+    const committed = vi.spyOn(after.coordinator.events.histories, 'recordCommit');
+    commit(after, 4);
+    expect(committed.mock.calls.map(([, , , slot]) => slot?.peakOffset)).toEqual([9]);
+  });
 
 test('a failed OffsetFetch has its error in each partition in version 1, and no partitions from version 2 on', () => {
   const harness = new GroupHarness();

@@ -4,6 +4,7 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from '../../../../src/common/protocol/messages/44-incremental-alter-configs.ts';
+import { hasDiagnostics } from '../../../support/listener-modes.ts';
 import { QuotaClient } from '../../../support/quota-client.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
@@ -19,7 +20,6 @@ test.each(['127.0.0.1', 'localhost', null])(
     const { broker, setQuotas, isWaiting, advance } = await start(WINDOWS);
     await setQuotas({ ip }, { connection_creation_rate: 1 });
     const { clientQuotas } = broker.internals.listeners;
-    const { problems } = broker.internals.diagnostics;
     await until('the name has an address', () => clientQuotas.tables.connection_creation_rate.sensorFor('127.0.0.1'));
     const ask = async () => {
       const client = new QuotaClient(await connectTo(`127.0.0.1:${broker.port()}`), 'app');
@@ -28,7 +28,10 @@ test.each(['127.0.0.1', 'localhost', null])(
     await ask();
     await ask();
     const third = ask();
-    await until('the broker has seen the connection', () => problems.all().length > 0);
+    await until('the broker has seen the connection', () =>
+      clientQuotas.all().some(({ throttleTimeMs }) => throttleTimeMs > 0),
+    );
+    if (hasDiagnostics()) expect(broker.view.clientProblems()).toMatchObject([{ kind: 'throttled' }]);
     expect(await isWaiting(third)).toBe(true);
     advance(1000);
     await expect(third).rejects.toThrow('closed');

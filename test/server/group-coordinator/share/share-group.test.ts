@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/common/base/kafka-error.ts';
 import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
+import { hasDiagnostics } from '../../../support/listener-modes.ts';
 import { KEY } from '../../share/state/harness.ts';
 import { defaultMembershipConfig, GroupHarness } from '../harness.ts';
 
@@ -99,7 +100,10 @@ test("a loaded group goes on in its epoch, and its sessions end after the group'
     { groupId, protocolType: 'share', groupState: 'Empty', groupType: 'share' },
   ]);
   const kinds = harness.coordinator.events.eventsOf(groupId).map(({ kind }) => kind);
-  expect(kinds.filter((kind) => kind !== 'other').join(' ')).toBe('joined rebalance rebalance assigned expired empty');
+  if (hasDiagnostics())
+    expect(kinds.filter((kind) => kind !== 'other').join(' ')).toBe(
+      'joined rebalance rebalance assigned expired empty',
+    );
 });
 
 test('a full group rejects new members', () => {

@@ -8,6 +8,7 @@ import { ErrorCode } from '../../../../src/common/protocol/error-codes.ts';
 import { newTargetAssignmentRecord } from '../../../../src/server/group-coordinator/streams/streams-records.ts';
 import { readTasks } from '../../../../src/server/group-coordinator/streams/tasks.ts';
 import { StatusCode } from '../../../../src/server/group-coordinator/streams/topology.ts';
+import { hasDiagnostics } from '../../../support/listener-modes.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 import { DESCRIPTION, OWNS_NOTHING, type StreamThread, taskNames, topologyOf } from '../../../support/streams.ts';
 import { StreamsHarness, TOPOLOGY, thread } from './harness.ts';
@@ -42,12 +43,13 @@ describe('tasks', () => {
     const batchCount = h.log.length;
     h.settle(a, b);
     expect(h.log.length).toBe(batchCount);
-    expect(
-      h.coordinator.events
-        .eventsOf('g')
-        .slice(0, 3)
-        .map(({ text }) => text),
-    ).toEqual(['joins', 'is in epoch 2', 'has 4 partitions']);
+    if (hasDiagnostics())
+      expect(
+        h.coordinator.events
+          .eventsOf('g')
+          .slice(0, 3)
+          .map(({ text }) => text),
+      ).toEqual(['joins', 'is in epoch 2', 'has 4 partitions']);
   });
 
   test.each(seedsOf(1, 5))('no task runs twice while members and compacted coordinators change (seed %i)', (seed) => {

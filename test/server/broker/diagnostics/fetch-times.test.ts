@@ -1,9 +1,9 @@
 /** Goal: the times of fetches stay comparable with those of commits. */
 import { expect, test, vi } from 'vitest';
-import { systemClock } from '../../../src/common/base/clock.ts';
-import { BROKER_HANDLE } from '../../../src/services/test-api/remote.ts';
-import { produceBatch, readAll } from '../../support/raw-client.ts';
-import { brokers } from './harness.ts';
+import { systemClock } from '../../../../src/common/base/clock.ts';
+import { BROKER_HANDLE } from '../../../../src/services/test-api/remote.ts';
+import { produceBatch, readAll } from '../../../support/raw-client.ts';
+import { brokers } from '../harness.ts';
 
 const { withTopic } = brokers();
 

@@ -1,0 +1,70 @@
+/** Goal: the projects without diagnostics really have none, and neither requests nor the test API's probes need them. */
+import { expect, test } from 'vitest';
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from '../../../src/common/protocol/messages/10-find-coordinator.ts';
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
+import { QuotaClient } from '../../support/quota-client.ts';
+import { produceBatch, readAll } from '../../support/raw-client.ts';
+import { skipTime } from '../../support/skip-time.ts';
+import { until } from '../../support/wait.ts';
+import { clusters } from './cluster-harness.ts';
+
+const cluster = clusters();
+
+async function withTopic() {
+  const node = await (await cluster.plan([{ id: 1, roles: 'broker,controller' }])).start(1);
+  const connection = await cluster.connect(node);
+  await new QuotaClient(connection, 'app').create(0, { t: 1 });
+  await until('the topic has a leader', () => node.view.replica('t', 0)?.leadership);
+  return { node, connection };
+}
+
+test('records are served in each mode, and recorded only with diagnostics', async ({ task }) => {
+  const { node, connection } = await withTopic();
+  await produceBatch(connection, 't', 0, ['a', 'b']);
+  expect(await readAll(connection, 't', 0)).toEqual(['a', 'b']);
+  const recorded = [node.view.traffic.total.recordsIn, node.view.producerOf('t', 0, 0)?.clientId];
+  expect(recorded).toEqual(task.file.projectName?.endsWith('-listener') ? [0, undefined] : [2, 'app']);
+});
+
+test('request observers that throw change no response', async () => {
+  const { node, connection } = await withTopic();
+  const fail = (): never => {
+    throw new Error('the observer is broken');
+  };
+  node.view.observeRequests(fail);
+  node.view.observeRequests(() => fail);
+  await produceBatch(connection, 't', 0, ['a']);
+  expect(await readAll(connection, 't', 0)).toEqual(['a']);
+});
+
+test('a stale member can be probed only while it sends heartbeats on an open connection', async () => {
+  const { node, connection } = await withTopic();
+  const heartbeat = (fields: object) =>
+    connection.send(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, {
+      groupId: 'g',
+      memberId: 'm',
+      ...fields,
+    });
+  await connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+  const memberEpoch = await until('the member has joined', async () => {
+    const response = await heartbeat({ rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['t'], topicPartitions: [] });
+    return response.errorCode === 0 && response.memberEpoch;
+  });
+  const member = { groupId: 'g', memberIds: ['m'] };
+  node.operations.markMembersStale({ ...member, startingIds: [], areEvicted: false, topics: ['t'], logs: [] });
+  const status = () => node.operations.findSuspectMembers({ ...member, probeWindowMs: 0 })?.pollStatus;
+  expect(status()).toBe('unasked');
+  skipTime(15_000);
+  expect(status()).toBe('unpolled');
+  await heartbeat({ memberEpoch });
+  expect(status()).toBe('unasked');
+  connection.close();
+  await until('the connection is closed', () => node.view.connections().length === 0);
+  expect(status()).toBe('unpolled');
+});
