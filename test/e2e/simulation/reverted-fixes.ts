@@ -311,8 +311,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a rebuilt replica continues with another leader after a restart',
     file: `${BROKER}/partitions/partition.ts`,
-    from: 'isEmpty || log.isIncomplete ||',
-    to: 'isEmpty ||',
+    from: 'log.logEndOffset === 0 || log.isIncomplete ||',
+    to: 'log.logEndOffset === 0 ||',
   },
   {
     name: 'a repair takes a compacted range without its tombstones',
