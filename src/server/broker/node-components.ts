@@ -50,7 +50,8 @@ export type NodeComponents = ReturnType<typeof buildComponents>;
 
 /**
  * Builds the components of a node in dependency order. Nothing runs before `BrokerServer` starts it. Three calls go
- * from an earlier component to a later one; they are bound at the end.
+ * from an earlier component to a later one; they are bound at the end. The diagnostics come after the components
+ * that they read, and those report their first event after the start.
  */
 export function buildComponents(context: NodeContext, options: NodeComponentsOptions) {
   const { nodeId, node, config, loader, image, clock, random, logger, loggers, connector } = context;

@@ -86,7 +86,7 @@ export interface PeerChannel {
   closeWhenSent?(): void;
 }
 
-/** The decoded form of a response that is being sent, for rejection tracking. */
+/** The decoded form of a response that is being sent, for the first-batch guard and the diagnostics. */
 export interface ResponseDetails {
   readonly body: object;
   /** False when all its error codes are NONE. */

@@ -11,7 +11,7 @@ import type { BrokerServices } from './services.ts';
 
 const SIZE_PREFIX_BYTES = 4;
 
-/** Every response passes through this sink, including those of faults. It arms the first-batch guard, and tells the diagnostics. */
+/** Every response passes through this sink, also that of a fault. It arms the first-batch guard and informs the diagnostics. */
 export class ReportingSink implements ResponseSink {
   readonly #services: BrokerServices;
   readonly #schema: MessageSchema;
@@ -49,12 +49,8 @@ export class ReportingSink implements ResponseSink {
   /** Keeps later batches from overtaking the rejected ones. The handler cannot do that: it does not see injected errors. */
   #guardOrder({ body: response }: ResponseDetails): void {
     const { body, connection } = this.#context;
-    for (const { topic, partition, batch, errorCode } of rejectedBatches(
-      body as ProduceRequest,
-      response,
-      this.#services,
-      mayBeResent,
-    )) {
+    const batches = rejectedBatches(body as ProduceRequest, response, this.#services, mayBeResent);
+    for (const { topic, partition, batch, errorCode } of batches) {
       connection.rejectedSequences ??= new RejectedSequences();
       connection.rejectedSequences.add(topic, partition, batch, errorCode);
     }

@@ -34,7 +34,7 @@ export interface RequestContext {
   readonly receivedAtMs: number;
   /** The client's channel, to detect a disconnect or to mute it. */
   readonly channel: PeerChannel;
-  /** The decoded request, for the count of rejected requests. */
+  /** The decoded request, for the first-batch guard and the diagnostics. */
   body?: object | undefined;
   /** Descriptions of the permissions that the request lacks, by resource name. */
   denials?: Map<string, string>;
