@@ -106,11 +106,13 @@ export class ProducerAppend {
     const { updated } = this;
     cursor.open(bytes, at);
     const epoch = batch.producerEpoch(bytes, at);
+    const { producerId, transactionFirstOffset: firstOffset } = updated;
     if (!cursor.next()) {
-      // Compaction has kept this header for its epoch.
-      const isNewEpoch = epoch > updated.producerEpoch && updated.transactionFirstOffset === undefined;
-      if (isNewEpoch) updated.endTransaction(epoch, updated.coordinatorEpoch, batch.maxTimestamp(bytes, at));
-      return undefined;
+      // Compaction has kept this header for its epoch. It still ends a transaction whose records a backup has brought back.
+      if (epoch <= updated.producerEpoch && firstOffset === undefined) return undefined;
+      updated.endTransaction(epoch, updated.coordinatorEpoch, batch.maxTimestamp(bytes, at));
+      const lastOffset = batch.lastOffset(bytes, at);
+      return firstOffset === undefined ? undefined : { producerId, firstOffset, lastOffset, isAborted: false };
     }
     const type = controlRecordType(cursor);
     if (type !== CONTROL_RECORD_TYPES.abort && type !== CONTROL_RECORD_TYPES.commit) return undefined;
@@ -123,11 +125,10 @@ export class ProducerAppend {
         `Invalid coordinator epoch for producerId ${updated.producerId} at offset ${offset} in partition ${this.#context.topicPartition}: ${coordinatorEpoch} (zombie), ${updated.coordinatorEpoch} (current)`,
       );
     }
-    const firstOffset = updated.transactionFirstOffset;
     updated.endTransaction(epoch, coordinatorEpoch, cursor.timestamp);
     if (firstOffset === undefined) return undefined;
     const isAborted = type === CONTROL_RECORD_TYPES.abort;
-    return { producerId: updated.producerId, firstOffset, lastOffset: offset, isAborted };
+    return { producerId, firstOffset, lastOffset: offset, isAborted };
   }
 
   #checkEpoch(epoch: number, offset: number, transactionVersion: number): void {

@@ -113,7 +113,8 @@ export class TransactionOutcomeChecker {
     const isEmpty = batch.recordCount(buffer, at) === 0;
     this.#core.hasSeenTransactions = true;
     if (batch.isControl(buffer, at)) {
-      if (open !== undefined && !isEmpty && !this.#correctIndex(open, isAbortMarker(scanner)))
+      // Compaction empties a marker only after the records of its transaction are gone, so these are from a backup.
+      if (open !== undefined && (isEmpty || !this.#correctIndex(open, isAbortMarker(scanner))))
         this.#markUnknownOutcome(scan, open);
       scan.open.delete(producerId);
     } else if (open?.producerEpoch === producerEpoch) open.lastOffset = lastOffset;

@@ -1,0 +1,367 @@
+/** Goal: a start recognizes deleted segments that are back, and never takes live records for them. */
+import { describe, expect, test } from 'vitest';
+import { DEFAULT_LOG_CONFIG } from '../../../src/common/configs/topic-configs.ts';
+import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
+import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
+import { BATCH_HEADER_SIZE, batchesIn } from '../../../src/common/records/record-batch.ts';
+import { contentsOf } from './harness.ts';
+import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
+
+const LAST_OFFSET_DELTA_AT = 23;
+
+describe('a refreshed backup', () => {
+  test.each(['a stop', 'a kill'])('keeps the records that replaced a truncated segment, after %s', (end) => {
+    const broker = new Broker();
+    broker.add('a=1');
+    broker.add('b=old');
+    broker.log.roll();
+    broker.add('c=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.add('b=2 c=3 d=4', 1);
+    if (end === 'a stop') broker.manager.close(1);
+    else broker.kill();
+    refresh();
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3', '3:4']);
+  });
+
+  test.each([1, 4096])(
+    'reports no damage in a merged segment above the checkpoint, index.interval.bytes %i',
+    (indexIntervalBytes) => {
+      const broker = new Broker({ ...COMPACT, indexIntervalBytes });
+      for (const records of ['a=1 b=1', 'b=2 c=1 d=1']) {
+        broker.add(records);
+        broker.log.roll();
+      }
+      const refresh = broker.backUp();
+      broker.add('b=3 d=2');
+      broker.log.roll();
+      broker.manager.cleaner.cleanNow(broker.log);
+      broker.manager.close(1);
+      broker.disk.remove('/data/cleaner-offset-checkpoint');
+      refresh();
+      broker.start();
+      expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:1', '5:3', '6:2'], []]);
+    },
+  );
+
+  test('reports no damage in a merged segment whose last batch has lost a record', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    const builder = new BatchBuilder();
+    for (const key of ['b', 'c']) builder.append(broker.clock.nowMs(), Buffer.from(key), Buffer.from('2'));
+    broker.log.appendAsLeader(builder.finish(), 0);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    const long = 'x'.repeat(300);
+    broker.add(`b=${long}`);
+    broker.log.roll();
+    broker.add('d=1');
+    broker.log.updateConfig({ ...broker.log.config, segmentBytes: 400 });
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 4, 5]);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '3:2', `4:${long}`, '5:1'], []]);
+  });
+
+  test('reports no damage in a merged segment whose last batch has got a delete horizon', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    const builder = new BatchBuilder();
+    builder.append(broker.clock.nowMs(), Buffer.from('b'), null);
+    broker.log.appendAsLeader(builder.finish(), 0);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    broker.add('d=1');
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 3]);
+    const contents = contentsOf(broker.log);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+  });
+
+  test('reports no damage in a merged segment whose last batch is empty', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    broker.add('b=2', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0 });
+    broker.log.roll();
+    const refresh = broker.backUp();
+    broker.add(`b=${'x'.repeat(300)}`);
+    broker.log.roll();
+    broker.log.updateConfig({ ...broker.log.config, segmentBytes: 400 });
+    broker.manager.cleaner.cleanNow(broker.log);
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 3, 4]);
+    const contents = contentsOf(broker.log);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+  });
+
+  test('reads a merged segment past an empty one that is back', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=1');
+    broker.log.roll();
+    broker.add('b=2 c=1 c=2');
+    broker.compact();
+    broker.add('d=1');
+    broker.manager.close(1);
+    for (const suffix of ['.log', '.index', '.timeindex']) broker.disk.writeFileAtomically(pathOf(2, suffix), '');
+    broker.start();
+    const { log } = broker;
+    expect([contentsOf(log, 2), log.corruptions]).toEqual([['2:2', '4:2', '5:1'], []]);
+  });
+
+  test('reports no loss for a deleted gap that begins in the compacted part', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    const refresh = broker.backUp();
+    broker.add('b=1');
+    broker.compact();
+    broker.add('c=1');
+    broker.log.roll();
+    broker.log.deleteRecordsBefore(3);
+    broker.add('d=1');
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    broker.log.updateConfig(DEFAULT_LOG_CONFIG);
+    broker.manager.detectMissingRanges(broker.log, () => true);
+    expect(broker.log.corruptions).toEqual([]);
+  });
+
+  test('does not keep a transaction open whose marker is compacted away', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    broker.log.roll();
+    const refresh = broker.backUp();
+    const marker = { producerId: 1, producerEpoch: 1, isCommit: false, coordinatorEpoch: 0 };
+    broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+    for (let pass = 0; pass < 3; pass++) {
+      broker.add('other=x');
+      broker.compact();
+    }
+    broker.manager.close(1);
+    // The start then falls back on the older snapshot.
+    broker.disk.writeFileAtomically(pathOf(broker.log.logEndOffset, '.snapshot'), 'torn');
+    broker.disk.remove(pathOf(0, '.index'));
+    refresh();
+    broker.start();
+    expect(broker.log.ongoingTransactions()).toEqual([]);
+  });
+
+  test.each(['a snapshot', 'the records'])(
+    'neither commits a transaction nor keeps it open when its marker is emptied, with producer state from %s',
+    (source) => {
+      const broker = new Broker(COMPACT);
+      broker.add('first=x');
+      broker.log.roll();
+      broker.add('a=aborted', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+      broker.log.roll();
+      const refresh = broker.backUp();
+      const marker = { producerId: 1, producerEpoch: 1, isCommit: false, coordinatorEpoch: 0 };
+      broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+      // Only the first two segments fit into one.
+      broker.add(`large=${'x'.repeat(1000)}`);
+      broker.log.updateConfig({ ...broker.log.config, segmentBytes: 1000 });
+      for (let pass = 0; pass < 3; pass++) {
+        broker.add('other=x');
+        broker.compact();
+      }
+      broker.manager.close(1);
+      refresh();
+      if (source === 'the records') broker.disk.remove(pathOf(0, '.timeindex'));
+      broker.start();
+      expect(broker.log.segmentBaseOffsets.slice(0, 3)).toEqual([0, 1, 2]);
+      expect(broker.log.ongoingTransactions()).toEqual([]);
+      expect(() => broker.log.readCommittedEndOffset(1)).toThrow('transaction at offset 1 may');
+    },
+  );
+
+  test('does not bring back the abort of a transaction whose marker is compacted away', () => {
+    const broker = new Broker(COMPACT);
+    const transact = (records: string, producerEpoch: number, isCommit: boolean): void => {
+      broker.add(records, 0, { producerId: 1, producerEpoch, baseSequence: 0, isTransactional: true });
+      const marker = { producerId: 1, producerEpoch, isCommit, coordinatorEpoch: 0 };
+      broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+    };
+    transact('a=aborted', 0, false);
+    transact('a=committed', 1, true);
+    broker.log.roll();
+    const refresh = broker.backUp();
+    for (let pass = 0; pass < 3; pass++) {
+      broker.add('other=x');
+      broker.compact();
+    }
+    broker.manager.close(1);
+    expect(broker.disk.exists(pathOf(0, '.txnindex'))).toBe(false);
+    refresh();
+    broker.start();
+    expect(broker.log.abortedTransactions(0, broker.log.logEndOffset)).toEqual([]);
+  });
+});
+
+test('a damaged record count at the end of a segment costs no later segment', () => {
+  const broker = new Broker();
+  for (const records of ['a=1', 'b=2', 'c=3']) {
+    broker.log.roll();
+    broker.add(records);
+  }
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), LAST_OFFSET_DELTA_AT, 0);
+  broker.start();
+  expect(contentsOf(broker.log, 1)).toEqual(['1:2', '2:3']);
+});
+
+test('a segment whose truncation was undone does not replace the newer segment that it reaches into', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=old c=old');
+  const untruncated = broker.disk.readFile(pathOf(0));
+  broker.log.truncateTo(1);
+  broker.log.roll();
+  broker.add('b=2 c=3', 1);
+  broker.log.roll();
+  broker.kill();
+  broker.disk.writeFileAtomically(pathOf(0), untruncated);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+});
+
+test('a gap in a segment whose truncation was undone does not make it the result of a merge', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1 b=old c=old');
+  const bytes = broker.disk.readFile(pathOf(0));
+  const [, second, third] = batchesIn(bytes);
+  broker.log.truncateTo(1);
+  broker.log.roll();
+  broker.add('b=2 c=3', 1);
+  broker.log.roll();
+  broker.kill();
+  broker.disk.writeFileAtomically(pathOf(0), Buffer.concat([bytes.subarray(0, second), bytes.subarray(third)]));
+  // Its time index names the last batch.
+  const entry = Buffer.alloc(12);
+  entry.writeBigInt64BE(BigInt(broker.clock.nowMs()));
+  entry.writeInt32BE(2, 8);
+  broker.disk.writeFileAtomically(pathOf(0, '.timeindex'), entry);
+  broker.start();
+  expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+});
+
+describe('truncated records that are back', () => {
+  test('give way to a newer epoch, although they reach further', () => {
+    const broker = new Broker();
+    broker.add('a=1 b=old');
+    broker.log.roll();
+    broker.add('c=old d=old e=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.add('b=2 c=3', 1);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:2', '2:3']);
+  });
+
+  test('give way to the next segment, which has replaced them', () => {
+    const broker = new Broker();
+    broker.add('a=1 b=old c=old');
+    const bytes = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    broker.log.roll();
+    broker.add('b=2 c=3', 1);
+    broker.manager.close(1);
+    broker.disk.writeFileAtomically(pathOf(0), bytes);
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2', '2:3'], []]);
+  });
+});
+
+test('a gap from an interrupted pass moves nothing aside, although the epochs start late', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1');
+  broker.compact();
+  broker.add('t=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  broker.add('b=1');
+  broker.log.roll();
+  const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add(`b=${'x'.repeat(300)}`);
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 500 });
+  broker.compact();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 3, 5]);
+  broker.add('c=1');
+  const contents = contentsOf(broker.log);
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 1\n');
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '0\n1\n0 5\n');
+  broker.start();
+  expect([contentsOf(broker.log), broker.disk.list('/data').filter((name) => name.endsWith('stray'))]).toEqual([
+    contents,
+    [],
+  ]);
+});
+
+test('a wrong base offset does not set the empty active segment aside', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1');
+  broker.log.roll();
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) / 2 + 7, 1);
+  broker.start();
+  expect([broker.log.segmentBaseOffsets, broker.disk.list('/data').filter((name) => name.endsWith('stray'))]).toEqual([
+    [0, 2],
+    [],
+  ]);
+});
+
+test('a wrong base offset does not set a segment with records aside', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1');
+  broker.log.roll();
+  broker.add('c=1 d=2');
+  broker.log.roll();
+  broker.add('e=1');
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) / 2 + 7, 1);
+  broker.start();
+  expect(contentsOf(broker.log, 2)).toEqual(['2:1', '3:2', '4:1']);
+});
+
+test('an emptied batch with a wrong base offset does not set the next segment aside', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1');
+  broker.add('b=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0 });
+  broker.log.roll();
+  broker.add('b=2 c=3');
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 200 });
+  broker.compact();
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), broker.disk.fileSizeBytes(pathOf(0)) - BATCH_HEADER_SIZE + 7, 1);
+  broker.start();
+  expect(contentsOf(broker.log, 2)).toEqual(['2:2', '3:3']);
+});
+
+test('a gap that ends at the offset of the cleaner moves nothing aside', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('t=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  broker.add('b=1');
+  broker.log.roll();
+  const marker = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, isCommit: true };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add(`b=${'x'.repeat(300)}`);
+  broker.log.updateConfig({ ...broker.log.config, segmentBytes: 500 });
+  broker.compact();
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 2\n');
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '0\n1\n0 2\n');
+  broker.start();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 2, 4]);
+});
