@@ -15,7 +15,7 @@ import { clientReason } from '../classic/client-reason.ts';
 import type { LeavingMember } from '../classic/leave.ts';
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts';
 import type { ConsumerGroup } from '../consumer/consumer-group.ts';
-import type { ClassicMemberMetadata, ConsumerGroupMember } from '../consumer/consumer-member.ts';
+import { type ClassicMemberMetadata, type ConsumerGroupMember, isReconciledTo } from '../consumer/consumer-member.ts';
 import { isAssignmentDelayed } from '../consumer/intervals.ts';
 import { type MemberUpdate, maybeReconcile, updateSubscription } from '../consumer/member-update.ts';
 import { removeMembers, scheduleJoinTimeout, scheduleSyncTimeout } from '../consumer/membership.ts';
@@ -113,7 +113,11 @@ function handleJoin(ctx: ShardContext, group: ConsumerGroup, join: JoinAttempt):
       ? updatedMember
       : maybeReconcile(ctx, subscriptionUpdate, update, currentTargetAssignment(pending, memberId), records);
     const reason = `Downgrade group ${groupId} from consumer to classic with stale assignment.`;
-    const rebalanceReason = isStale ? reason : null;
+    // Kafka makes the group Stable, and so never tells a member about the partitions that it still waits for.
+    const isReconciling = [...group.members.values()].some(
+      (other) => other !== replaced && !isReconciledTo(other, group.assignmentEpoch),
+    );
+    const rebalanceReason = isStale || isReconciling ? reason : null;
     const change = downgrade(ctx, group, {
       leaving: [],
       joining: { member: next, replacedId },

@@ -65,6 +65,12 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     to: 'const isComplete = true;',
   },
   {
+    name: 'a downgrade leaves a member without the partitions that it waits for',
+    file: `${GROUPS}/migration/classic-members.ts`,
+    from: 'isStale || isReconciling',
+    to: 'isStale',
+  },
+  {
     name: 'a new coordinator forgets the rebalance after a downgrade',
     file: `${GROUPS}/migration/downgrade.ts`,
     from: 'storedGroup(classic, rebalanceReason !== null)',

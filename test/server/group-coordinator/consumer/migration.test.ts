@@ -289,6 +289,22 @@ describe('downgrade', () => {
     expect(partitionsIn(Buffer.from(member?.memberAssignment ?? []))).toEqual([0, 1, 2, 3]);
     expect(consumer.beat()).toBe(ErrorCode.GROUP_ID_NOT_FOUND);
   });
+
+  test.each([
+    { hasItsPartitions: false, errorCode: ErrorCode.REBALANCE_IN_PROGRESS },
+    { hasItsPartitions: true, errorCode: ErrorCode.NONE },
+  ])('that downgrade makes another member rejoin only if it still waits for partitions: %o', (expected) => {
+    const harness = new GroupHarness().load();
+    const consumer = new Consumer(harness, 'a', { instanceId: 'one' });
+    settle(harness, consumer);
+    const other = new ClassicConsumer(harness, '', 'two');
+    other.follow();
+    if (expected.hasItsPartitions) settle(harness, consumer);
+    other.follow();
+    expect(other.owned).toHaveLength(expected.hasItsPartitions ? 2 : 0);
+    expect(new ClassicConsumer(harness, '', 'one').join()).toMatchObject({ errorCode: 0 });
+    expect(other.heartbeat()).toBe(expected.errorCode);
+  });
 });
 
 describe('a member of the classic protocol in a consumer group', () => {
