@@ -2,6 +2,7 @@
  * Runs a single log without a broker, and recovers copies of its disk. A cluster spends most of its time on other things, so this
  * tries many more combinations of truncation, compaction, deletion and damage.
  */
+import { attempt } from '../../../src/common/base/errors.ts';
 import { silentLogger } from '../../../src/common/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../../src/common/base/random.ts';
 import { simulationHooks } from '../../../src/common/base/simulation-hooks.ts';
@@ -22,6 +23,7 @@ import { type ScenarioOptions, SimulationFailure } from './scenario.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { describe } from './simulated-cluster.ts';
 import { SimulatedFileSystem } from './simulated-file-system.ts';
+import { StepWeights } from './step-weights.ts';
 import { TransactionLedger } from './transactions/ledger.ts';
 
 const LOG_COUNT = 12;
@@ -33,11 +35,12 @@ const IDEMPOTENT_PRODUCER = 1;
 /** Throws {@link SimulationFailure}. */
 export function runLogScenarios({ seed, trace }: ScenarioOptions): void {
   const random = seededRandom(seed ^ 0x2545f491);
+  const stepWeights = new StepWeights();
   try {
     for (let i = 0; i < LOG_COUNT; i++) {
       const { constants, policies } = planOf(random.int(2 ** 31));
       simulationHooks.constants = constants;
-      new LogScenario(random, policies, (line) => trace?.(`log ${i}: ${line}`)).run();
+      new LogScenario(random, policies, (line) => trace?.(`log ${i}: ${line}`)).run(stepWeights);
     }
   } catch (error) {
     throw new SimulationFailure(seed, describe(error));
@@ -59,6 +62,7 @@ class LogScenario {
   #config: LogConfig;
   #manager: LogManager;
   #isRunning = true;
+  #hasReportedFailure = false;
   #leaderEpoch = 0;
   #recordCount = 0;
 
@@ -99,6 +103,9 @@ class LogScenario {
       configOf: () => this.#config,
       verifyTransactions: () => false,
       initialTaskDelayMs: 0,
+      onDirectoryFailed: () => {
+        this.#hasReportedFailure = true;
+      },
       cleanerBackoffMs: STEP_MS,
       retentionCheckIntervalMs: STEP_MS,
       recoveryPointCheckpointIntervalMs: pick(random, [STEP_MS, 60_000]),
@@ -128,7 +135,7 @@ class LogScenario {
   }
 
   /** Throws an Error at a violation. */
-  run(): void {
+  run(stepWeights: StepWeights): void {
     const random = this.#random;
     const recovery = new RecoveryCheck(
       {
@@ -142,7 +149,7 @@ class LogScenario {
         trace: this.#trace,
       },
       random,
-      { eventsPerCopy: 5, stepsPerCopy: pick(random, [15, 60]) },
+      { eventsPerCopy: pick(random, [5, 15]), stepsPerCopy: pick(random, [15, 60]), stepWeights },
     );
     const producerIds = someOf(random, [-1, IDEMPOTENT_PRODUCER, 2, 3]);
     const others = {
@@ -175,7 +182,24 @@ class LogScenario {
       if (problem !== undefined) throw new Error(`after "${name}", a single log ${problem}`);
       recovery.check(true);
     }
+    this.#disk.onStep = undefined;
+    this.#failOnce(operations.filter(([name]) => name !== 'restart'));
     this.#manager.abandon();
+  }
+
+  // After one failed write or sync, nothing on the disk can be trusted.
+  #failOnce(operations: readonly [name: string, run: () => void][]): void {
+    const disk = this.#disk;
+    let hasFailed = false;
+    disk.faultyPath = pick(this.#random, ['', ...disk.list(DIRECTORY).map((name) => `${DIRECTORY}/${name}`)]);
+    disk.failure = 'EIO';
+    disk.onFailure = () => {
+      hasFailed = true;
+      disk.failure = undefined;
+    };
+    for (let left = 10; left > 0 && !hasFailed; left--) attempt(() => pick(this.#random, operations)?.[1]());
+    this.#clock.runFor(1);
+    if (hasFailed && !this.#hasReportedFailure) throw new Error(`a single log ignores an error of ${disk.faultyPath}`);
   }
 
   #sideFileProblem(): string | undefined {

@@ -1,5 +1,5 @@
 /**
- * `npm run mutate -- [--only TEXT,…] [--seconds N] [--from N] [--workers N]`: measures how soon the simulation finds bugs. For each
+ * `npm run mutate -- [--only TEXT,…] [--seconds N] [--from N] [--workers N] [--load log]`: measures how soon the simulation finds bugs. For each
  * mutation, it prints the CPU time until a fresh seed fails that passes without the mutation. `--seconds` limits that time.
  * A mutation that names a test is bundled with that test instead. Exits with code 1 when a mutation is missed.
  */
@@ -55,7 +55,8 @@ async function simulationMisses(mutations: readonly Mutation[]): Promise<number>
   process.once('exit', () => rmSync(outfile, { force: true }));
   await build({ ...BUNDLE, entryPoints: ['test/e2e/simulation/main.ts'], outfile, plugins: [withSwitches(switches)] });
   const candidates = switches.map((each, index): Candidate => ({ index, switch: each, cpuMs: 0, seedCount: 0 }));
-  const workers = Array.from({ length: Number(option('workers') ?? 1) }, () => new SeedWorker(outfile, []));
+  const args = option('load') === 'log' ? ['--load', 'log'] : [];
+  const workers = Array.from({ length: Number(option('workers') ?? 1) }, () => new SeedWorker(outfile, args));
   await searchMutations({
     candidates,
     workers: workers.map((worker) => worker.run.bind(worker)),

@@ -232,7 +232,7 @@ export class SimulatedCluster {
         'default.replication.factor': replicas,
         'offsets.topic.replication.factor': replicas,
         'offsets.topic.num.partitions': '1',
-        'min.insync.replicas': String(Math.min(2, this.brokers.length)),
+        'min.insync.replicas': String(this.minInsyncReplicas),
         'auto.create.topics.enable': 'false',
         // These times are short, so that a failover takes few events. The backoffs are longer, so that idle nodes send few
         // requests.
@@ -312,6 +312,10 @@ export class SimulatedCluster {
     if (!node.disk.isFull) return;
     node.disk.isFull = false;
     this.trace(`the disk of ${node.host} has space again`);
+  }
+
+  get minInsyncReplicas(): number {
+    return Math.min(2, this.brokers.length);
   }
 
   /** Lets the node's disk answer with EIO, either once or until the process has ended. The process must end soon, or take that directory offline. */

@@ -14,6 +14,7 @@ import { pick } from '../plan.ts';
 import type { SimulatedClock } from '../simulated-clock.ts';
 import { describe } from '../simulated-cluster.ts';
 import type { SimulatedFileSystem } from '../simulated-file-system.ts';
+import { StepWeights } from '../step-weights.ts';
 import type { HeldRecords } from './committed-partition.ts';
 import { type KeptLog, keptLogProblem, recoveryPointProblem } from './durability.ts';
 import { cleanerCheckpointProblem, sideFileProblem } from './side-files.ts';
@@ -51,6 +52,8 @@ export class DiskCopy {
   readonly #options: DiskCopyOptions;
   readonly #history: string[];
   readonly #startMs: number;
+  /** The warnings and errors since the last start. */
+  readonly #complaints: string[] = [];
   /** False after any damage: the cleaner's checkpoint may then be wrong, which must cost no record. */
   #isIntact: boolean;
   /** The logs in which a power failure has torn records that were not synced. */
@@ -72,7 +75,8 @@ export class DiskCopy {
       if (i === damagedStart) this.#damage(i === 0);
       else if (random.int(2) === 0) this.#restore();
       // A kill during the start that finds a missing segment may hide that loss (docs/reference/storage-damage.md).
-      if (random.int(3) === 0 && !expected.some(({ lost }) => lost !== undefined)) this.#interruptStart();
+      const hasWork = i === damagedStart || (i === 0 && !isBetweenOperations);
+      if (random.int(hasWork ? 2 : 6) === 0 && !expected.some(({ lost }) => lost !== undefined)) this.#interruptStart();
       const manager = this.#open();
       this.#options.clock.runFor(1);
       this.#checkLogs(manager, (log) => log && recoveryPointProblem(log, broker.disk));
@@ -81,6 +85,7 @@ export class DiskCopy {
       // With an invented high watermark, uncommitted records would replace committed ones.
       const mayCompact = !this.#history.includes('wrong replication-offset-checkpoint');
       if (random.int(3) === 0 && mayCompact) this.#compact(manager);
+      this.#checkComplaints();
       const isClean = random.int(2) === 0;
       this.#history.push(isClean ? 'a start and a stop' : 'a start and a kill');
       manager.corruptionRegistry.save();
@@ -174,10 +179,12 @@ export class DiskCopy {
     const { broker, clock, random } = this.#options;
     const { disk } = broker;
     let interrupted: SimulatedFileSystem | undefined;
-    let stepCount = 0;
-    // Each step of the start is equally likely to be the last.
-    disk.onStep = () => {
-      if (random.int(++stepCount) === 0) interrupted = disk.copy(clock, random, false);
+    const weights = new StepWeights();
+    let totalWeight = 0;
+    disk.onStep = (path) => {
+      const weight = weights.weigh(path);
+      totalWeight += weight;
+      if (random.float() * totalWeight < weight) interrupted = disk.copy(clock, random, false);
     };
     this.#open().abandon();
     disk.onStep = undefined;
@@ -194,10 +201,9 @@ export class DiskCopy {
       random,
       trace,
     } = this.#options;
-    const complaints: string[] = [];
     const complain = (message: string): void => {
       trace(message);
-      complaints.push(message);
+      this.#complaints.push(message);
     };
     const logger = { ...silentLogger, info: trace, warn: complain, error: complain };
     trace(`starts after ${this.#history.join(', ')}`);
@@ -214,13 +220,17 @@ export class DiskCopy {
       manager.detectMissingRanges(log, () => committed.isCompacted);
       log.updateHighWatermark(end);
     }
-    // A kill between two system calls damages nothing. It can leave an empty producer snapshot, or a checkpoint from before a truncation.
+    return manager;
+  }
+
+  // A kill between two system calls damages nothing. It can leave an empty producer snapshot, or a checkpoint from before a truncation.
+  #checkComplaints(): void {
+    const complaints = this.#complaints.splice(0);
     const isOfExpected = (message: string): boolean =>
       !/\.snapshot|was synced up to/.test(message) &&
       this.#options.expected.some(({ directory }) => message.includes(directory));
     const complaint = this.#isIntact && !this.#options.isPowerFailure ? complaints.find(isOfExpected) : undefined;
     if (complaint !== undefined) throw new Error(`after ${this.#history.join(', ')}: ${complaint}`);
-    return manager;
   }
 
   #checkLogs(

@@ -33,6 +33,10 @@ export class MetadataOracle {
   /** The id of the candidate that a node voted for, by `node/epoch`. */
   readonly #votes = new Map<string, number>();
   readonly #images = new Map<number, { readonly host: string; readonly text: string }>();
+  /** The last metadata offset at which a replica may have been in the ISR, by `partition/node`. */
+  readonly #inSyncUntil = new Map<string, number>();
+  /** The nodes that have ever begun a clean shutdown. */
+  readonly #closedIds = new Set<number>();
   /** The end of the committed metadata. */
   #committedEnd = 0;
   #imageChecks = 0;
@@ -57,6 +61,7 @@ export class MetadataOracle {
     const { raft } = internals;
     const { host, id } = node;
     const watched = this.#watched.get(raft) ?? this.#watch(node, internals);
+    if (node.isClosing) this.#closedIds.add(id);
     this.#checkVote(node, raft, watched);
     // Between two leaders, a node does not know the high watermark for a while.
     const highWatermark = raft.highWatermark ?? watched.highWatermark;
@@ -86,6 +91,10 @@ export class MetadataOracle {
     const known = this.#leaderOfEpoch.get(epoch);
     if (known === undefined) {
       this.#leaderOfEpoch.set(epoch, id);
+      const { voters } = raft.status;
+      const electors = voters.filter((voter) => voter.id === id || this.#votes.get(`${voter.id}/${epoch}`) === id);
+      if (electors.length <= voters.length / 2)
+        throw new Error(`${host} leads the quorum in epoch ${epoch} with ${electors.length} of ${voters.length} votes`);
       if (raft.logEndOffset < this.#committedEnd) {
         throw new Error(
           `${host} leads the quorum, but has only ${raft.logEndOffset} of ${this.#committedEnd} committed records`,
@@ -122,6 +131,25 @@ export class MetadataOracle {
       : undefined;
   }
 
+  // An eligible leader replica must have all committed records, so it must not have lost unsynced ones (KIP-966).
+  #eligibleProblem(
+    image: MetadataImage,
+    name: string,
+    before: PartitionRegistration,
+    { isr, elr, partitionEpoch }: PartitionRegistration,
+    offset: number,
+  ): string | undefined {
+    if (elr.length > 0 && isr.length >= this.#cluster.minInsyncReplicas)
+      return `it has the ELR ${elr} beside the ISR ${isr}`;
+    for (const id of partitionEpoch === before.partitionEpoch + 1 ? before.isr : elr)
+      this.#inSyncUntil.set(`${name}/${id}`, Math.max(offset, this.#inSyncUntil.get(`${name}/${id}`) ?? 0));
+    // A broker's epoch is the offset of its registration.
+    const hasRestarted = (id: number): boolean =>
+      (image.brokers.get(id)?.epoch ?? 0) > (this.#inSyncUntil.get(`${name}/${id}`) ?? Infinity);
+    const crashed = elr.find((id) => hasRestarted(id) && !this.#closedIds.has(id));
+    return crashed === undefined ? undefined : `n${crashed} stays in its ELR after a crash`;
+  }
+
   #watch(node: SimulatedNode, { raft, loader }: NonNullable<SimulatedNode['server']>['internals']): WatchedRaft {
     const watched = {
       highWatermark: -1,
@@ -145,6 +173,7 @@ export class MetadataOracle {
           const what =
             (hasFencedLeader ? `its leader ${after.leader} is fenced` : undefined) ??
             problemOf(before, after) ??
+            this.#eligibleProblem(image, `${topicId}-${partition}`, before, after, loader.lastAppliedOffset) ??
             (newcomer === undefined ? undefined : this.#newcomerProblem(image, topicId, partition, newcomer));
           if (what !== undefined) this.#cluster.fail(`${node.host}: ${topicId}-${partition}: ${what}`, undefined);
         }

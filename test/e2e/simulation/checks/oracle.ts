@@ -27,6 +27,7 @@ interface WatchedReplica {
   ledEpoch: number;
   ledHighWatermark: number;
   ledLogStartOffset: number;
+  wasUnderMinIsr: boolean;
   logStartOffset: number;
   logEndOffset: number;
   sizeBytes: number;
@@ -160,6 +161,7 @@ export class PartitionOracle implements ClusterObserver {
       ledEpoch: -1,
       ledHighWatermark: 0,
       ledLogStartOffset: 0,
+      wasUnderMinIsr: false,
       logStartOffset: -1,
       logEndOffset: -1,
       sizeBytes: -1,
@@ -321,6 +323,12 @@ export class PartitionOracle implements ClusterObserver {
         `${partition}: the leader ${node.host} went back from log start ${ledLogStartOffset} and high watermark ${ledHighWatermark} to ${logStartOffset} and ${highWatermark}`,
       );
     }
+    // Only this lets the controller elect a replica that has left a small ISR (KIP-966).
+    const minSize = Math.min(this.#cluster.minInsyncReplicas, partition.registration.replicas.length);
+    const isUnderMinIsr = partition.isr.length < minSize;
+    if (hasLed && highWatermark > ledHighWatermark && isUnderMinIsr && replica.wasUnderMinIsr)
+      throw new Error(`${partition} on ${node.host} commits records with the ISR ${partition.isr}`);
+    replica.wasUnderMinIsr = isUnderMinIsr;
     replica.ledEpoch = leaderEpoch;
     replica.ledHighWatermark = highWatermark;
     replica.ledLogStartOffset = logStartOffset;

@@ -9,6 +9,7 @@ import { pick } from '../plan.ts';
 import { SimulatedClock } from '../simulated-clock.ts';
 import type { SimulatedCluster, SimulatedNode } from '../simulated-cluster.ts';
 import type { SimulatedFileSystem } from '../simulated-file-system.ts';
+import { StepWeights } from '../step-weights.ts';
 import { DiskCopy, type Expected } from './disk-copy.ts';
 import { afterPowerFailure, type KeptLog } from './durability.ts';
 import type { PartitionOracle } from './oracle.ts';
@@ -59,6 +60,7 @@ export interface CopiedBroker {
 export interface CopyRates {
   readonly eventsPerCopy: number;
   readonly stepsPerCopy: number;
+  readonly stepWeights: StepWeights;
 }
 
 export class RecoveryCheck {
@@ -67,15 +69,16 @@ export class RecoveryCheck {
   readonly #broker: CopiedBroker;
   readonly #random: Random;
   readonly #eventsPerCopy: number;
-  #pending: PendingCopy | undefined;
+  readonly #pending: PendingCopy[] = [];
   #backup: Backup | undefined;
 
-  constructor(broker: CopiedBroker, random: Random, { eventsPerCopy, stepsPerCopy }: CopyRates) {
+  constructor(broker: CopiedBroker, random: Random, { eventsPerCopy, stepsPerCopy, stepWeights }: CopyRates) {
     this.#broker = broker;
     this.#random = random;
     this.#eventsPerCopy = eventsPerCopy;
     broker.disk.onStep = (path) => {
-      if (!path.includes('__cluster_metadata') && random.int(stepsPerCopy) === 0) this.#copy(path);
+      if (!path.includes('__cluster_metadata') && random.float() * stepsPerCopy < stepWeights.weigh(path))
+        this.#copy(path);
     };
   }
 
@@ -90,25 +93,23 @@ export class RecoveryCheck {
 
   #copy(step?: string): void {
     const logManager = this.#broker.logManager();
-    if (logManager === undefined || this.#pending !== undefined || this.count >= MAX_COPIES) return;
+    if (logManager === undefined || this.count + this.#pending.length >= MAX_COPIES) return;
     const clock = new SimulatedClock(this.#broker.nowMs() + CLOCK_AHEAD_MS);
     const isPowerFailure = this.#random.int(3) < (step === undefined ? 1 : 2);
     const disk = this.#broker.disk.copy(clock, this.#random, isPowerFailure);
-    this.#pending = { disk, clock, isPowerFailure, step, keptLogs: this.#wholeLogs(logManager) };
+    this.#pending.push({ disk, clock, isPowerFailure, step, keptLogs: this.#wholeLogs(logManager) });
   }
 
   /** Must be called after each event. Throws an Error at a violation. */
   check(isTouched: boolean): void {
-    if (!isTouched && this.#pending === undefined) return;
+    if (!isTouched && this.#pending.length === 0) return;
     const logManager = this.#broker.logManager();
     if (this.#random.int(this.#eventsPerCopy) === 0) this.#copy();
     // A log that is copied anew gets other segments. Mixed with the former ones, they are rightly reported as damage.
     for (const log of this.#backup === undefined ? [] : (logManager?.logs() ?? []))
       if (log.isIncomplete || (log.logEndOffset === 0 && this.#backup?.disk.exists(log.directory)))
         this.#backup = undefined;
-    const pending = this.#pending;
-    this.#pending = undefined;
-    if (pending !== undefined && logManager !== undefined) this.#recover(logManager, pending);
+    for (const pending of this.#pending.splice(0)) if (logManager !== undefined) this.#recover(logManager, pending);
   }
 
   #recover(logManager: LogManager, { disk, clock, isPowerFailure, step, keptLogs }: PendingCopy): void {
@@ -177,5 +178,6 @@ export function recoveryCheckOf(
   return new RecoveryCheck(broker, random, {
     eventsPerCopy: pick(random, [1000, 5000]),
     stepsPerCopy: pick(random, [600, 3000]),
+    stepWeights: new StepWeights(),
   });
 }

@@ -180,15 +180,19 @@ export class GroupAdministrator {
     if (owned !== undefined && (await (client.oneIn(2) ? this.#deleteGroup() : this.#deleteOffset(owned))) === 'NONE')
       throw new Error(`the offset of ${describePartitions([owned])} was deleted while a member consumed it`);
     await until(() => group.checkOffsets(topics.partitions));
-    if (!client.oneIn(4)) return;
+    if (!client.oneIn(3)) return;
     group.isSuspended = true;
-    if (client.oneIn(2)) {
+    const isDeleted = (errorName: string): boolean => errorName === 'NONE' || errorName === 'GROUP_ID_NOT_FOUND';
+    if (client.oneIn(3)) {
+      for (const partition of topics.partitions)
+        await until(async () => isDeleted(await this.#deleteOffset(partition)));
+    } else if (client.oneIn(2)) {
       await until(() => group.commit(this.#coordinator, topics.partitions, { retentionTimeMs: 1 }));
       await until(async () => {
         const offsets = await group.fetchOffsets(topics.partitions, true);
         return offsets !== undefined && [...offsets.values()].every((offset) => offset === NO_OFFSET);
       });
-    } else await until(async () => ['NONE', 'GROUP_ID_NOT_FOUND'].includes(await this.#deleteGroup()));
+    } else await until(async () => isDeleted(await this.#deleteGroup()));
     await until(() => group.checkOffsets(topics.partitions));
   }
 }
