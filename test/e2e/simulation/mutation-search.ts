@@ -57,15 +57,16 @@ export async function searchMutations(options: SearchOptions): Promise<void> {
           seed,
           some.map(({ index }) => index),
         );
-      const { cpuMs, failures } = await run(group);
-      const culprit = failures[0] === undefined ? undefined : await bisect(group, failures[0], run);
+      const report = await run(group);
+      const culprit = report.failures.length === 0 ? undefined : await bisect(group, report, run);
       if (culprit !== undefined) {
         const [unmutated] = (await run([])).failures;
-        if (unmutated === undefined) culprit.candidate.failure = culprit.failure;
+        if (unmutated === undefined) culprit.candidate.failure = culprit.report.failures[0] ?? '';
         else options.onFailureWithoutMutation(unmutated);
       }
       for (const candidate of group) {
-        candidate.cpuMs += cpuMs;
+        // Another mutation may have ended the shared seed sooner.
+        candidate.cpuMs += (candidate === culprit?.candidate ? culprit.report : report).cpuMs;
         candidate.seedCount++;
         if (candidate.failure === undefined && candidate.cpuMs < options.limitMs) waiting.add(candidate);
         else options.onDone(candidate);
@@ -78,14 +79,14 @@ export async function searchMutations(options: SearchOptions): Promise<void> {
 /** Undefined when the failure needs several mutations. */
 async function bisect(
   group: readonly Candidate[],
-  failure: string,
+  report: SeedReport,
   run: (some: readonly Candidate[]) => Promise<SeedReport>,
-): Promise<{ candidate: Candidate; failure: string } | undefined> {
+): Promise<{ candidate: Candidate; report: SeedReport } | undefined> {
   const [candidate, another] = group;
-  if (another === undefined) return candidate && { candidate, failure };
+  if (another === undefined) return candidate && { candidate, report };
   for (const half of [group.slice(0, group.length >> 1), group.slice(group.length >> 1)]) {
-    const [again] = (await run(half)).failures;
-    if (again !== undefined) return bisect(half, again, run);
+    const again = await run(half);
+    if (again.failures.length > 0) return bisect(half, again, run);
   }
   return undefined;
 }
