@@ -1,4 +1,5 @@
-import { formatCount } from '../../common/base/text/counts.ts';
+import { formatCount, pluralize } from '../../common/base/text/counts.ts';
+import { durationText } from '../../common/base/text/durations.ts';
 import { safeLine } from '../../common/base/text/escape.ts';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 
@@ -18,6 +19,21 @@ export function formatList<T>(items: readonly T[], textOf: (item: T) => string =
   const texts = items.slice(0, MAX_LISTED).map(textOf);
   if (items.length > MAX_LISTED) return `${texts.join(', ')} and ${formatCount(items.length - MAX_LISTED)} more`;
   return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
+}
+
+export function agoText(ms: number): string {
+  return ms < 1000 ? 'a moment ago' : `${durationText(ms)} ago`;
+}
+
+/** `6 times in 5 seconds, the last time 1 second ago` */
+export function timesText(
+  { count: total, firstMs, lastMs }: { count: number; firstMs: number; lastMs: number },
+  nowMs: number,
+): string {
+  const last = agoText(nowMs - lastMs);
+  if (total === 1) return last;
+  const period = lastMs - firstMs < 1000 ? '' : ` in ${durationText(lastMs - firstMs)}`;
+  return `${pluralize(total, 'time')}${period}, the last time ${last}`;
 }
 
 /** The parts of a suggested command that make it reach the cluster. */

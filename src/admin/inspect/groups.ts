@@ -18,7 +18,7 @@ import { resultOf } from '../../client/results.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { nameOfPartition, partitionName, type TopicPartition } from '../../common/base/topic-partition.ts';
 import { callInBatches } from './batches.ts';
-import type { PartitionConsumption } from './consumption/types.ts';
+import type { PartitionConsumption } from './consumption-types.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
 

@@ -21,9 +21,9 @@ import { nameOfPartition, partitionName, type TopicPartition } from '../../commo
 import { isSameTopicConfig } from '../../common/configs/topic-configs.ts';
 import { ApiKey } from '../../common/protocol/api-keys.ts';
 import { metadataRequest, metadataResponse } from '../../common/protocol/messages/03-metadata.ts';
-import { explainUnavailableBrokers } from '../inspect/cause.ts';
 import { formatList } from '../inspect/format.ts';
-import { missingTopicsError } from '../inspect/topic-overview.ts';
+import { missingTopicsError } from '../inspect/overview/topics.ts';
+import { explainUnavailableBrokers } from '../inspect/problems/cause.ts';
 import { type TopicInfo, topicInfosOf } from '../inspect/topics.ts';
 import { awaitedBrokers, findUnresponsive, unavailablePartitions } from '../inspect/unresponsive-brokers.ts';
 import { type AdminContext, PlanError } from './outcome.ts';

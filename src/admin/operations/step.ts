@@ -8,7 +8,7 @@ import { pollUntil } from '../../common/base/async/deadline.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { namedError, timeoutError } from '../../common/network/errors.ts';
-import { explainFailure, findClusterProblem, withCause } from '../inspect/cause.ts';
+import { explainFailure, findClusterProblem, withCause } from '../inspect/problems/cause.ts';
 import type { AdminContext, ItemResult } from './outcome.ts';
 
 /**

@@ -55,7 +55,7 @@ export class WaitReporter {
     if (client.isClosed) return;
     const wait = this.#overdueWait(client);
     if (wait === undefined) return this.#scheduleCheck(client, CHECK_INTERVAL_MS, REPORT_AFTER_MS);
-    const { findClusterProblem } = await import('../../admin/inspect/cause.ts');
+    const { findClusterProblem } = await import('../../admin/inspect/problems/cause.ts');
     const reason = await findClusterProblem(client, wait);
     const stillWaiting = this.#overdueWait(client);
     const text = reason?.text ?? (wait.subject.isLongRunning === true ? undefined : stillWaiting?.statusText);

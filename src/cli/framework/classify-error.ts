@@ -53,6 +53,8 @@ export async function classifyError(error: unknown): Promise<CommandError> {
   const explained = explainedError(error);
   if (explained !== undefined) return explained;
   const cause =
-    failedWaitOf(error) === undefined ? error : await (await import('../../admin/inspect/cause.ts')).withCause(error);
+    failedWaitOf(error) === undefined
+      ? error
+      : await (await import('../../admin/inspect/problems/cause.ts')).withCause(error);
   return new CommandError(codeOf(cause), fileErrorMessage(cause) ?? hintedMessageOf(cause));
 }

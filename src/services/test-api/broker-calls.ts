@@ -3,7 +3,7 @@
  * runs them without valibot.
  */
 import * as v from 'valibot';
-import { SKIP_CAUSES } from '../../admin/inspect/consumption/types.ts';
+import { SKIP_CAUSES } from '../../admin/inspect/consumption-types.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { packageVersion } from '../../common/base/package-version.ts';
 import { defineCall } from './call.ts';

@@ -1,4 +1,4 @@
-import { withCause } from '../../admin/inspect/cause.ts';
+import { withCause } from '../../admin/inspect/problems/cause.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { withClientDefaults } from '../../client/timeout-defaults.ts';
 import { TEST_API_CLIENT_ID, withClientId } from '../../common/base/client-ids.ts';

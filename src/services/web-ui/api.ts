@@ -5,7 +5,7 @@
  */
 
 import type { ExplainedDeliveries, Finding } from '../../admin/doctor/types.ts';
-import type { ConsumptionCounts } from '../../admin/inspect/consumption/types.ts';
+import type { ConsumptionCounts } from '../../admin/inspect/consumption-types.ts';
 import type { GroupStatus } from '../../admin/inspect/status/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';

@@ -1,7 +1,7 @@
 /** Runs admin operations for the web UI's mutating routes, and maps their errors to HTTP responses. */
 
-import { explainFailure } from '../../admin/inspect/cause.ts';
 import { subcommandLine } from '../../admin/inspect/format.ts';
+import { explainFailure } from '../../admin/inspect/problems/cause.ts';
 import { readInitialMetadata } from '../../admin/inspect/unresponsive-brokers.ts';
 import {
   type AdminContext,

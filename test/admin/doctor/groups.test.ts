@@ -1,6 +1,6 @@
 /** Goal: the doctor says in one sentence why a group does not advance. Each test makes the problem with real consumers. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { topicOverviews } from '../../../src/admin/inspect/topic-overview.ts';
+import { topicOverviews } from '../../../src/admin/inspect/overview/topics.ts';
 import { overviewTable } from '../../../src/cli/ottla/topics/table.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';

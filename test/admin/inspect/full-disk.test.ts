@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { findingsForDisplay } from '../../../src/admin/doctor/display.ts';
-import { withCause } from '../../../src/admin/inspect/cause.ts';
+import { withCause } from '../../../src/admin/inspect/problems/cause.ts';
 import { executeStep } from '../../../src/admin/operations/step.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { namedError } from '../../../src/common/network/errors.ts';

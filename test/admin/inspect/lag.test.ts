@@ -1,8 +1,8 @@
 /** Goal: all of ottla's own views count the same lag, in records that an application would get. */
 import { expect, test } from 'vitest';
 import { Doctor } from '../../../src/admin/doctor/diagnose.ts';
+import { topicOverviews } from '../../../src/admin/inspect/overview/topics.ts';
 import { type CountLimits, RecordCounter } from '../../../src/admin/inspect/record-counter.ts';
-import { topicOverviews } from '../../../src/admin/inspect/topic-overview.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';

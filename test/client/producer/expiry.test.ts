@@ -1,7 +1,7 @@
 /** Goal: a throttled batch that expires in flight has one result, and harms neither later batches nor transactions. */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { withDeliveryOutcome } from '../../../src/admin/inspect/cause.ts';
+import { withDeliveryOutcome } from '../../../src/admin/inspect/problems/cause.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
 import { timeoutError } from '../../../src/common/network/errors.ts';
 import { startBroker } from '../../../src/index.ts';

@@ -1,7 +1,7 @@
 /** Plays a scenario, and asks every front of ottla about its groups. */
 import type { Diagnosis, Finding } from '../../../src/admin/doctor/types.ts';
+import type { topicOverviewJson } from '../../../src/admin/inspect/overview/topics.ts';
 import type { GroupStatus } from '../../../src/admin/inspect/status/types.ts';
-import type { topicOverviewJson } from '../../../src/admin/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../../src/services/web-ui/api.ts';
 import type { FlowEdge, FlowEvent } from '../../../src/services/web-ui/flow/api.ts';
 import { EventReader } from '../../services/web-ui/event-reader.ts';

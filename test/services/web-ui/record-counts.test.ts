@@ -1,9 +1,9 @@
 /** Goal: every screen counts records as `ottla topics` does, without markers, and counting is no traffic and reads nothing twice. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NO_DIAGNOSTICS } from '../../../src/admin/inspect/diagnostics.ts';
+import { topicOverviews } from '../../../src/admin/inspect/overview/topics.ts';
 import { RecordCounter } from '../../../src/admin/inspect/record-counter.ts';
 import { GroupObserver } from '../../../src/admin/inspect/status/observer.ts';
-import { topicOverviews } from '../../../src/admin/inspect/topic-overview.ts';
 import { command as topics } from '../../../src/cli/ottla/topics/command.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';

@@ -4,8 +4,7 @@ import { suggestedCommand } from '../../../common/base/text/suggested-command.ts
 import { REJECTION_RETENTION_MS } from '../../../common/protocol/expected-errors.ts';
 import { actionsOf } from '../../../common/protocol/fault-actions.ts';
 import type { ClientProblem, ClientProblemKind, Quota } from '../../../server/broker/broker-view.ts';
-import { type CommandPrefix, commandLine } from '../../inspect/format.ts';
-import { timesText } from '../../inspect/status/messages.ts';
+import { type CommandPrefix, commandLine, timesText } from '../../inspect/format.ts';
 import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import type { RuleContext } from '../context.ts';
 import type { FindingDraft, Rule } from '../rule.ts';

@@ -2,10 +2,9 @@ import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { partitionName } from '../../../common/base/topic-partition.ts';
 import type { DataLoss, ReplicaLoss } from '../../../server/broker/broker-view.ts';
-import { type CommandPrefix, formatList, subcommandLine } from '../../inspect/format.ts';
+import { agoText, type CommandPrefix, formatList, subcommandLine } from '../../inspect/format.ts';
 import { rejectedClientText } from '../../inspect/rejections/messages.ts';
 import { unexpectedRejections } from '../../inspect/rejections/unexpected.ts';
-import { agoText } from '../../inspect/status/messages.ts';
 import { suggest } from '../../inspect/suggestion.ts';
 import { type Rule, rule } from '../rule.ts';
 

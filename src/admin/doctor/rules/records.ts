@@ -5,7 +5,7 @@ import { formatCount, plural, pluralize } from '../../../common/base/text/counts
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/consumption/messages.ts';
 import { missedRecordsOf } from '../../inspect/consumption/totals.ts';
-import type { MissedRecords } from '../../inspect/consumption/types.ts';
+import type { MissedRecords } from '../../inspect/consumption-types.ts';
 import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
 import { showRecordCommand } from '../../inspect/status/messages.ts';

@@ -11,6 +11,7 @@ import type {
   MemberSession,
   OffsetSample,
 } from '../../../server/broker/operations.ts';
+import type { SkipCause, TopicRecreation, UnknownCause } from '../consumption-types.ts';
 import type { LogOffsets } from '../topics.ts';
 import {
   areConcurrent,
@@ -25,7 +26,6 @@ import {
   skippedOffsetsOf,
 } from './fetch-chains.ts';
 import { intersect, type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
-import type { SkipCause, TopicRecreation, UnknownCause } from './types.ts';
 
 /** The commit and fetch history that the coordinator and all replicas of a partition reported. */
 export interface PartitionHistory {

@@ -12,6 +12,7 @@ import { mapInSlices, runStepsInSlices } from '../../../common/base/async/steps.
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { comparePartitions, nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
+import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from '../consumption-types.ts';
 import { type DiagnosticsSource, readDiagnostics } from '../diagnostics.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
 import type { CountedLog, RecordCounter } from '../record-counter.ts';
@@ -21,7 +22,6 @@ import { PartitionHistories } from './histories.ts';
 import { inferredTopics } from './inferred-topics.ts';
 import { intersect, type OffsetRanges, offsetRange, sizeOf, subtract, union } from './offset-ranges.ts';
 import { mergeDroppedRecords } from './totals.ts';
-import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from './types.ts';
 
 type Topics = ReadonlyMap<string, TopicInfo>;
 

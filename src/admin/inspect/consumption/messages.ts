@@ -3,9 +3,9 @@
 import { groupBy } from '../../../common/base/get-or-insert.ts';
 import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import type { MissedRecords, PartitionConsumption, UnknownCause } from '../consumption-types.ts';
 import { formatList } from '../format.ts';
 import { droppedCountOf, missedRecordsOf } from './totals.ts';
-import type { MissedRecords, PartitionConsumption, UnknownCause } from './types.ts';
 
 type Entry = TopicPartition & { readonly consumption?: PartitionConsumption | undefined };
 type Group = { readonly groupType: string; readonly partitions: readonly Entry[] };

@@ -1,5 +1,5 @@
 /** Sums per-partition consumption, for a whole group or one of its topics. */
-import type { ConsumptionCounts, DroppedRecords, MissedRecords, PartitionConsumption } from './types.ts';
+import type { ConsumptionCounts, DroppedRecords, MissedRecords, PartitionConsumption } from '../consumption-types.ts';
 
 interface Entry {
   readonly committed: number | null;

@@ -1,8 +1,7 @@
 /** The messages for rejected requests. Every error gets Kafka's own description, and {@link HINTS} adds to that. */
 import { safeLine } from '../../../common/base/text/escape.ts';
 import { type ErrorName, errorInfo } from '../../../common/protocol/error-codes.ts';
-import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine } from '../format.ts';
-import { timesText } from '../status/messages.ts';
+import { type CommandPrefix, commandLine, formatList, nameText, subcommandLine, timesText } from '../format.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../suggestion.ts';
 import type { UnexpectedRejection } from './unexpected.ts';
 

@@ -12,7 +12,7 @@ import {
   unconsumedRecordMessages,
 } from '../consumption/messages.ts';
 import { consumptionTotalsOf, droppedCountOf, missedRecordsOf } from '../consumption/totals.ts';
-import { type CommandPrefix, formatList } from '../format.ts';
+import { agoText, type CommandPrefix, formatList } from '../format.ts';
 import { assessBlockedRecords, assessPendingOffsets, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
 import { type Consumer, consumersOf } from './consumers.ts';
@@ -243,9 +243,7 @@ function emptyGroupStatus(
   const client = last?.clientId ?? null;
   const how = last?.closedMs !== null && last?.end?.kind === 'expired' ? 'died' : 'left';
   const lastMember =
-    last && sinceMs !== null
-      ? ` Its last member ${messages.clientText(last)} ${how} ${messages.agoText(nowMs - sinceMs)}.`
-      : '';
+    last && sinceMs !== null ? ` Its last member ${messages.clientText(last)} ${how} ${agoText(nowMs - sinceMs)}.` : '';
   const [first] = lagging;
   const { skipped, deleted } = consumptionTotalsOf(partitions).records;
   if (first === undefined)

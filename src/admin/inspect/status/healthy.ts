@@ -4,7 +4,7 @@ import { pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { labelWithCounts } from '../consumption/messages.ts';
 import { consumptionTotalsOf, droppedCountOf } from '../consumption/totals.ts';
-import { formatList, nameText } from '../format.ts';
+import { agoText, formatList, nameText } from '../format.ts';
 import type { Consumer } from './consumers.ts';
 import * as messages from './messages.ts';
 import { hasLag, type LaggingPartition, lastCommitMs, maxOf, sumOf } from './offset-history.ts';
@@ -57,7 +57,7 @@ export function healthyStatus(
     groupType === 'share' || unassigned.length === 0
       ? ''
       : ` No consumer is assigned ${formatList(unassigned, nameOfPartition)} (lag ${sumOf(unassigned, ({ lag }) => lag)}).`;
-  const lastCommit = hasMoved && groupType !== 'share' ? ` Last commit: ${messages.agoText(nowMs - committedMs)}.` : '';
+  const lastCommit = hasMoved && groupType !== 'share' ? ` Last commit: ${agoText(nowMs - committedMs)}.` : '';
   if (lagging.length > 0) {
     const lag = messages.lagText(all, nowMs);
     if (members.length === 0 && consumer !== undefined) {

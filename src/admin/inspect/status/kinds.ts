@@ -1,5 +1,5 @@
 /** The types of a group status. The web UI shares them, so this file imports only types. */
-import type { ConsumptionCounts, MissedRecords } from '../consumption/types.ts';
+import type { ConsumptionCounts, MissedRecords } from '../consumption-types.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 
 /** Part of the JSON output. `standing` means stalled, and `held` means blocked by a transaction. */

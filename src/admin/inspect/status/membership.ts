@@ -9,7 +9,7 @@ import { durationText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { MemberSession } from '../../../server/broker/operations.ts';
 import { mayHaveOwned } from '../consumption/histories.ts';
-import { type CommandPrefix, commandLine, formatList } from '../format.ts';
+import { agoText, type CommandPrefix, commandLine, formatList } from '../format.ts';
 import { suggest } from '../suggestion.ts';
 import { isSameClient } from './consumers.ts';
 import { eventOrderOf } from './event-order.ts';
@@ -143,7 +143,7 @@ export function crashLoopStatus(
     const suspects = loops.map(({ partition }) => partition);
     const behaviour =
       restarts.length === 1
-        ? `fetched that record ${formatCount(attemptsAt(loop.partition, last))} times and disconnected ${messages.agoText(nowMs - last.endMs)}`
+        ? `fetched that record ${formatCount(attemptsAt(loop.partition, last))} times and disconnected ${agoText(nowMs - last.endMs)}`
         : `fetched that record and left without committing it ${times}`;
     const cause =
       loop.partition.committed === null
@@ -261,7 +261,7 @@ export function deadMemberStatus(
     sinceMs,
     client: member.clientId,
     topics: messages.topicsOf(assigned),
-    sentence: `${messages.groupText(evidence)} has a dead member: the connections of ${messages.clientText(member)} closed ${messages.agoText(nowMs - sinceMs)}. ${effect} until ${isRemovable ? 'the application starts again, or ' : ''}its session expires.`,
+    sentence: `${messages.groupText(evidence)} has a dead member: the connections of ${messages.clientText(member)} closed ${agoText(nowMs - sinceMs)}. ${effect} until ${isRemovable ? 'the application starts again, or ' : ''}its session expires.`,
     evidence: [
       ...(dead.length > 1 ? [`${formatCount(dead.length)} members are dead`] : []),
       ...(assigned.length === 0 ? [] : [formatList(assigned, nameOfPartition)]),

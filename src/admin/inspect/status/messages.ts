@@ -1,6 +1,6 @@
 /** The phrases and commands that several statuses share. */
 
-import { formatCount, pluralize } from '../../../common/base/text/counts.ts';
+import { formatCount } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import { type CommandPrefix, consumeCommandLine, formatList, nameText, subcommandLine } from '../format.ts';
@@ -37,21 +37,6 @@ export function stalledText(
 export function otherSuspectsText(suspects: readonly LaggingPartition[], reported: LaggingPartition): string {
   const others = suspects.filter((partition) => partition !== reported).map(positionOf);
   return others.length === 0 ? '' : ` The record may also be at ${formatList(others, positionText)}.`;
-}
-
-export function agoText(ms: number): string {
-  return ms < 1000 ? 'a moment ago' : `${durationText(ms)} ago`;
-}
-
-/** `6 times in 5 seconds, the last time 1 second ago` */
-export function timesText(
-  { count: total, firstMs, lastMs }: { count: number; firstMs: number; lastMs: number },
-  nowMs: number,
-): string {
-  const last = agoText(nowMs - lastMs);
-  if (total === 1) return last;
-  const period = lastMs - firstMs < 1000 ? '' : ` in ${durationText(lastMs - firstMs)}`;
-  return `${pluralize(total, 'time')}${period}, the last time ${last}`;
 }
 
 export function nextRecordText(lagging: readonly LaggingPartition[]): string {

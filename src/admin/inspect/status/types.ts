@@ -7,7 +7,7 @@ import type {
   OffsetSample,
   RejectionSummary,
 } from '../../../server/broker/operations.ts';
-import type { PartitionConsumption } from '../consumption/types.ts';
+import type { PartitionConsumption } from '../consumption-types.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { StatusFields } from './kinds.ts';

@@ -1,5 +1,5 @@
 import { nameText } from '../../../admin/inspect/format.ts';
-import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/group-overview.ts';
+import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/overview/groups.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
 import type { CommandContext } from '../../framework/context.ts';

@@ -1,4 +1,4 @@
-import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/group-overview.ts';
+import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/overview/groups.ts';
 import { groupStateLabel } from '../../../admin/inspect/state-labels.ts';
 import { STATUS_LABELS } from '../../../admin/inspect/status/kinds.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';

@@ -1,9 +1,9 @@
 /** Finds the groups that a subcommand works on. */
 
-import { explainUnavailableBrokers } from '../../../admin/inspect/cause.ts';
 import { nameText } from '../../../admin/inspect/format.ts';
-import { type GroupOverview, type VisibleGroups, visibleGroups } from '../../../admin/inspect/group-overview.ts';
 import { describeGroups } from '../../../admin/inspect/groups.ts';
+import { type GroupOverview, type VisibleGroups, visibleGroups } from '../../../admin/inspect/overview/groups.ts';
+import { explainUnavailableBrokers } from '../../../admin/inspect/problems/cause.ts';
 import { rejectedMissingGroups } from '../../../admin/inspect/status/rejections.ts';
 import { awaitedBrokers } from '../../../admin/inspect/unresponsive-brokers.ts';
 import { isPattern } from '../../../admin/inspect/wildcard.ts';

@@ -121,7 +121,7 @@ async function noResponseError(error: unknown, endpoint: Endpoint | undefined): 
   const hint =
     'This call needs an ottla broker that was not started with --no-page, and its TLS settings in --command-config.';
   if (!(error instanceof HttpTimeout)) return failed('BROKER_UNREACHABLE', message, hint);
-  const { findClusterProblem } = await import('../../../admin/inspect/cause.ts');
+  const { findClusterProblem } = await import('../../../admin/inspect/problems/cause.ts');
   const cause = endpoint?.client && (await findClusterProblem(endpoint.client, new OperationWait({}, 0)));
   return failed('REQUEST_TIMED_OUT', `${cause?.text ?? message}${unknownOutcomeNote}`);
 }

@@ -3,7 +3,7 @@ import {
   retentionText,
   type TopicOverview,
   topicOverviewJson,
-} from '../../../admin/inspect/topic-overview.ts';
+} from '../../../admin/inspect/overview/topics.ts';
 import { type ConfigEntry, ConfigSource } from '../../../client/admin/configs.ts';
 import { successfulResults } from '../../../client/results.ts';
 import { approxPrefix, pluralize } from '../../../common/base/text/counts.ts';

@@ -1,6 +1,6 @@
 import { formatList } from '../../../admin/inspect/format.ts';
 import { isMetadataOnly } from '../../../admin/inspect/metadata-only.ts';
-import { type TopicOverview, topicOverviewJson, topicOverviews } from '../../../admin/inspect/topic-overview.ts';
+import { type TopicOverview, topicOverviewJson, topicOverviews } from '../../../admin/inspect/overview/topics.ts';
 import { unavailablePartitions, unresponsiveText } from '../../../admin/inspect/unresponsive-brokers.ts';
 import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { noTopicsMessage } from '../../connection/security/hidden-topics.ts';

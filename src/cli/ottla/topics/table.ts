@@ -1,4 +1,4 @@
-import { retentionText, type TopicGroup, type TopicOverview } from '../../../admin/inspect/topic-overview.ts';
+import { retentionText, type TopicGroup, type TopicOverview } from '../../../admin/inspect/overview/topics.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';

@@ -2,7 +2,7 @@
 
 import { computeConsumption } from '../../../admin/inspect/consumption/consumption.ts';
 import { missedRecordsOf } from '../../../admin/inspect/consumption/totals.ts';
-import type { MissedRecords, SkipCause } from '../../../admin/inspect/consumption/types.ts';
+import type { MissedRecords, SkipCause } from '../../../admin/inspect/consumption-types.ts';
 import { type DiagnosticsSource, NO_DIAGNOSTICS } from '../../../admin/inspect/diagnostics.ts';
 import {
   describeGroups,

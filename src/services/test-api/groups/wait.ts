@@ -1,5 +1,6 @@
-import { type DiagnosticsSource, missingPositions, readDiagnostics } from '../../../admin/inspect/diagnostics.ts';
+import { type DiagnosticsSource, readDiagnostics } from '../../../admin/inspect/diagnostics.ts';
 import { formatList } from '../../../admin/inspect/format.ts';
+import { missingPositions } from '../../../admin/inspect/status/positions.ts';
 import { suggestionLines } from '../../../admin/inspect/suggestion.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { withTimeout } from '../../../common/base/async/deadline.ts';

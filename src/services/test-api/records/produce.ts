@@ -1,4 +1,4 @@
-import { withDeliveryOutcome } from '../../../admin/inspect/cause.ts';
+import { withDeliveryOutcome } from '../../../admin/inspect/problems/cause.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../../client/producer/producer.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';

@@ -1,4 +1,4 @@
-import { withCause, withDeliveryOutcome } from '../../../admin/inspect/cause.ts';
+import { withCause, withDeliveryOutcome } from '../../../admin/inspect/problems/cause.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../../client/producer/producer.ts';
 import { withClientDefaults } from '../../../client/timeout-defaults.ts';
 import { messageOf } from '../../../common/base/errors.ts';

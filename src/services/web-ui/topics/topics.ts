@@ -1,4 +1,4 @@
-import { RETENTION_CONFIGS, retentionOf, retentionText } from '../../../admin/inspect/topic-overview.ts';
+import { RETENTION_CONFIGS, retentionOf, retentionText } from '../../../admin/inspect/overview/topics.ts';
 import { planTopicDeletion } from '../../../admin/operations/delete-topics.ts';
 import { planTopicPurge } from '../../../admin/operations/empty-topics.ts';
 import type { AdminContext, ChangePlan, PlanItem } from '../../../admin/operations/outcome.ts';

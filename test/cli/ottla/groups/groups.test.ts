@@ -1,6 +1,6 @@
 /** Goal: `ottla groups` shows each group with its lag and verdict; a reset or a deletion does what was asked, or fails and does nothing. */
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { groupOverviewJson } from '../../../../src/admin/inspect/group-overview.ts';
+import type { groupOverviewJson } from '../../../../src/admin/inspect/overview/groups.ts';
 import { parsePosition } from '../../../../src/cli/ottla/groups/position.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';

@@ -1,7 +1,7 @@
 /** Goal: `ottla topics` gives an overview of the topics, and empties a topic without disturbing its readers. */
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { retentionText } from '../../../../src/admin/inspect/topic-overview.ts';
+import { retentionText } from '../../../../src/admin/inspect/overview/topics.ts';
 import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { GroupOverview } from '../../../../src/admin/inspect/group-overview.ts';
+import type { GroupOverview } from '../../../../src/admin/inspect/overview/groups.ts';
 import { ottla } from '../../../support/built-ottla.ts';
 import { BackgroundProcess, isMissing, repository, run, type ServedBroker, serve } from '../../../support/processes.ts';
 

@@ -3,7 +3,7 @@
  * the second produces them.
  */
 
-import { withCause } from '../../../../admin/inspect/cause.ts';
+import { withCause } from '../../../../admin/inspect/problems/cause.ts';
 import { partitionOfKey } from '../../../../client/producer/partitioner.ts';
 import type { BatchResult, Producer } from '../../../../client/producer/producer.ts';
 import { StepBudget } from '../../../../common/base/async/steps.ts';

@@ -1,36 +1,36 @@
-import { byTopic } from '../../client/admin/by-topic.ts';
-import { describeLogDirs } from '../../client/admin/cluster/log-dirs.ts';
-import type { ConfigEntry } from '../../client/admin/configs.ts';
-import { getAuthorizedOperations } from '../../client/diagnostics/authorized-operations.ts';
-import type { KafkaClient } from '../../client/index.ts';
-import { successfulResults } from '../../client/results.ts';
-import { getOrInsert } from '../../common/base/get-or-insert.ts';
-import { KafkaError } from '../../common/base/kafka-error.ts';
-import { similarName } from '../../common/base/text/closest.ts';
-import { durationText } from '../../common/base/text/durations.ts';
-import { sizeText } from '../../common/base/text/sizes.ts';
-import { nameOfPartition, partitionName } from '../../common/base/topic-partition.ts';
-import { topicsOfGroup } from './consumption/consumption.ts';
-import { type ConsumptionTotals, consumptionTotalsOf } from './consumption/totals.ts';
-import { NO_DIAGNOSTICS } from './diagnostics.ts';
-import { nameText } from './format.ts';
-import { readVisibleGroups, visibleGroups } from './group-overview.ts';
-import type { GroupInfo } from './groups.ts';
-import { type LogMetadata, readLogMetadata } from './log-metadata.ts';
-import { isMetadataOnly } from './metadata-only.ts';
-import { GroupObserver, type Observation } from './status/observer.ts';
-import { sumOf } from './status/offset-history.ts';
-import type { GroupStatus } from './status/types.ts';
-import { type LogOffsetsByPartition, replicaSizesOf, type TopicInfo } from './topics.ts';
-import { openTransactions, transactionalAmong } from './transactions.ts';
+import { byTopic } from '../../../client/admin/by-topic.ts';
+import { describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
+import type { ConfigEntry } from '../../../client/admin/configs.ts';
+import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { successfulResults } from '../../../client/results.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { similarName } from '../../../common/base/text/closest.ts';
+import { durationText } from '../../../common/base/text/durations.ts';
+import { sizeText } from '../../../common/base/text/sizes.ts';
+import { nameOfPartition, partitionName } from '../../../common/base/topic-partition.ts';
+import { topicsOfGroup } from '../consumption/consumption.ts';
+import { type ConsumptionTotals, consumptionTotalsOf } from '../consumption/totals.ts';
+import { NO_DIAGNOSTICS } from '../diagnostics.ts';
+import { nameText } from '../format.ts';
+import type { GroupInfo } from '../groups.ts';
+import { type LogMetadata, readLogMetadata } from '../log-metadata.ts';
+import { isMetadataOnly } from '../metadata-only.ts';
+import { GroupObserver, type Observation } from '../status/observer.ts';
+import { sumOf } from '../status/offset-history.ts';
+import type { GroupStatus } from '../status/types.ts';
+import { type LogOffsetsByPartition, replicaSizesOf, type TopicInfo } from '../topics.ts';
+import { openTransactions, transactionalAmong } from '../transactions.ts';
 import {
   missingOffsetsReason,
   missingPermission,
   reasonOf,
   type Unavailable,
   unavailableField,
-} from './unavailable.ts';
-import { availablePartitions, type InitialMetadata, readInitialMetadata } from './unresponsive-brokers.ts';
+} from '../unavailable.ts';
+import { availablePartitions, type InitialMetadata, readInitialMetadata } from '../unresponsive-brokers.ts';
+import { readVisibleGroups, visibleGroups } from './groups.ts';
 
 /** A group that reads a topic. */
 export interface TopicGroup extends ConsumptionTotals {

@@ -1,11 +1,11 @@
 /** Diagnoses why a request failed or is blocked, by probing the cluster. Works with any Kafka. */
 
-import type { KafkaClient } from '../../client/client.ts';
-import { findClientSideCause } from '../../client/connections/client-side-causes.ts';
-import { failedWaitOf, OperationWait } from '../../client/waits.ts';
-import { KafkaError } from '../../common/base/kafka-error.ts';
-import { hasReason, isRetriable, PeerError } from '../../common/network/errors.ts';
-import type { BlockingCause } from './problems/reasons.ts';
+import type { KafkaClient } from '../../../client/client.ts';
+import { findClientSideCause } from '../../../client/connections/client-side-causes.ts';
+import { failedWaitOf, OperationWait } from '../../../client/waits.ts';
+import { KafkaError } from '../../../common/base/kafka-error.ts';
+import { hasReason, isRetriable, PeerError } from '../../../common/network/errors.ts';
+import type { BlockingCause } from './reasons.ts';
 
 /** The errors whose message already names the cause. */
 const explained = new WeakSet<Error>();
@@ -22,8 +22,8 @@ export async function findClusterProblem(client: KafkaClient, wait: OperationWai
   const knownCause = findClientSideCause(client, wait);
   if (knownCause !== undefined) return knownCause;
   const [{ isDiagnosable, findBlockingCause, topicsToProbe }, { probeCluster }] = await Promise.all([
-    import('./problems/reasons.ts'),
-    import('./problems/probe.ts'),
+    import('./reasons.ts'),
+    import('./probe.ts'),
   ]);
   if (!isDiagnosable(wait) || client.config.usesControllers) return undefined;
   const probe = await probeCluster(client, topicsToProbe(wait));

@@ -1,17 +1,17 @@
 /** The groups as `ottla groups` shows them: with their members, their lag and their status. */
-import { type GroupListing, listGroups } from '../../client/admin/groups/list-groups.ts';
-import type { KafkaClient } from '../../client/index.ts';
-import { successfulResults } from '../../client/results.ts';
-import { comparePartitions, nameOfPartition, type TopicPartition } from '../../common/base/topic-partition.ts';
-import { topicsOfGroup } from './consumption/consumption.ts';
-import { type ConsumptionTotals, consumptionTotalsOf } from './consumption/totals.ts';
-import type { ConsumptionCounts } from './consumption/types.ts';
-import { type GroupInfo, readListedGroups } from './groups.ts';
-import { readLogMetadata } from './log-metadata.ts';
-import type { GroupObserver } from './status/observer.ts';
-import type { GroupStatus } from './status/types.ts';
-import { missingOffsetsReason, reasonOf, type Unavailable, unavailableField } from './unavailable.ts';
-import { availablePartitions, type InitialMetadata, unresponsiveText } from './unresponsive-brokers.ts';
+import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { successfulResults } from '../../../client/results.ts';
+import { comparePartitions, nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
+import { topicsOfGroup } from '../consumption/consumption.ts';
+import { type ConsumptionTotals, consumptionTotalsOf } from '../consumption/totals.ts';
+import type { ConsumptionCounts } from '../consumption-types.ts';
+import { type GroupInfo, readListedGroups } from '../groups.ts';
+import { readLogMetadata } from '../log-metadata.ts';
+import type { GroupObserver } from '../status/observer.ts';
+import type { GroupStatus } from '../status/types.ts';
+import { missingOffsetsReason, reasonOf, type Unavailable, unavailableField } from '../unavailable.ts';
+import { availablePartitions, type InitialMetadata, unresponsiveText } from '../unresponsive-brokers.ts';
 
 interface MemberOverview {
   readonly memberId: string;
