@@ -21,16 +21,16 @@ import {
   fetchedOffsetsOf,
   matchChains,
   matchesOnlyGroup,
-  resumes,
+  type PartitionFetches,
   sentToMembers,
   skippedOffsetsOf,
+  unprovenOffsets,
 } from './fetch-chains.ts';
 import { intersect, type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
 
 /** The commit and fetch history that the coordinator and all replicas of a partition reported. */
-export interface PartitionHistory {
+export interface PartitionHistory extends PartitionFetches {
   readonly groupId: string;
-  readonly chains: readonly FetchChain[];
   readonly series: readonly CommitSeries[];
   /** The group's current consumer. Without one and without a commit, its last member. */
   readonly consumer: Pick<ConsumerSession, 'memberId' | 'clientId' | 'connectedMs' | 'lastMs'> | undefined;
@@ -38,9 +38,6 @@ export interface PartitionHistory {
   readonly restoredMembers: readonly Pick<MemberSession, 'clientId' | 'end'>[];
   /** The time at which a member first got partitions of the topic. */
   readonly firstAssignedMs: number | undefined;
-  /** The fetch history of every replica is complete after this time, and from this offset on. */
-  readonly completeSinceMs: number;
-  readonly completeFromOffset: number;
   readonly deletions: readonly OffsetSample[];
   readonly recreated?: TopicRecreation | undefined;
 }
@@ -94,37 +91,21 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
 }
 
-/** True when a chain may be that of a committer which the coordinator has forgotten: it reached that commit, and ended before the next. */
-function fitsForgottenCommit({ first, deliveries }: FetchChain, oldest: CommitSeries | undefined): boolean {
-  if (oldest === undefined || first.closedMs === null || first.closedMs > oldest.firstMs) return false;
-  const { beforeOffset } = oldest;
-  return (
-    beforeOffset !== null && deliveries.some((it) => it.firstOffset <= beforeOffset && beforeOffset <= it.endOffset)
-  );
-}
-
 /** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
 function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }): OffsetRanges {
   const { groupId, chains, series, restoredMembers } = history;
   const committers = series.filter(({ memberId, firstMs }) => memberId === '' && firstMs <= lastMs);
   const clientIds = new Set(committers.flatMap(({ clientId }) => (isOffsetTool(clientId) ? [] : clientId)));
-  const mayBeOwn = ({ clientId, firstMs }: FetchChain['first']): boolean =>
+  // Without restored members, the coordinator does not know who made the commits before its history.
+  const { beforeOffset = null, firstMs: historyMs = 0 } = (restoredMembers.length === 0 && series[0]) || {};
+  const mayBeOwn = ({ clientId, firstMs, firstOffset, closedMs }: FetchChain['first']): boolean =>
     clientIds.has(clientId) ||
-    restoredMembers.some((it) => it.clientId === clientId && it.end !== null && firstMs <= it.end.timeMs);
-  // Restored members tell who has committed before.
-  const oldest = restoredMembers.length === 0 ? series[0] : undefined;
+    restoredMembers.some((it) => it.clientId === clientId && it.end !== null && firstMs <= it.end.timeMs) ||
+    (beforeOffset !== null && firstOffset <= beforeOffset && closedMs !== null && closedMs <= historyMs);
   const unjoined = chains.filter(
-    (it) =>
-      it.members.length === 0 && it.first.firstMs <= lastMs && (mayBeOwn(it.first) || fitsForgottenCommit(it, oldest)),
+    ({ members, first }) => members.length === 0 && first.firstMs <= lastMs && mayBeOwn(first),
   );
   return union(sentToMembers(groupId, lastMs, chains), fetchedOffsetsOf(unjoined));
-}
-
-/** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */
-function isStartLost(session: ConsumerSession, matching: readonly FetchChain[], history: PartitionHistory): boolean {
-  const { completeSinceMs } = history;
-  const isRestored = session.memberId !== '' && session.connectedMs === 0;
-  return isRestored && completeSinceMs > 0 && matching.every(({ first }) => first.firstMs >= completeSinceMs);
 }
 
 /**
@@ -152,9 +133,7 @@ function classifyGaps(
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;
     const isFromEnd = followsReset && after?.isFromEnd === true;
-    // Only the offset ties a start to a client outside the group.
-    const isOwnStart = memberId === '' ? after?.firstOffset === endOffset : !isStartLost(session, matching, history);
-    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && isOwnStart);
+    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset);
     const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
     if (classification.mark('deleted', offsetRange(from, Math.min(endOffset, logStartOffset))).length > 0)
       classification.lastDataLossAtMs = after?.firstMs ?? firstMs;
@@ -234,21 +213,6 @@ function classifyReset(
   classification.markUnknown(received, 'uncommitted');
 }
 
-/**
- * The offsets for which a chain proves nothing. A broker that has lost the fetches of the group's consumer may know only those of another
- * application with its client id. Such a chain has no member, and begins before every offset at which the group has been since.
- * Before its first commit, the group may have been anywhere.
- */
-function unprovenOffsets(
-  matching: readonly FetchChain[],
-  series: readonly CommitSeries[],
-  history: PartitionHistory,
-): OffsetRanges {
-  const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? Number.POSITIVE_INFINITY));
-  const proven = matching.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
-  return subtract(offsetRange(0, history.completeFromOffset), fetchedOffsetsOf(proven));
-}
-
 function classifySeries(
   classification: OffsetClassification,
   series: CommitSeries,
@@ -257,23 +221,19 @@ function classifySeries(
 ): void {
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
-  const { matching, exclusive, possible, rivals, contested, startMs } = matchChains(session, history.chains);
+  const { matching, exclusive, possible, startMs } = matchChains(session, history.chains);
+  const unproven = unprovenOffsets(session, matching, history);
   const from =
     series.beforeOffset ??
     logStartAt(Math.min(history.firstAssignedMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
   const [passed, committed] = [offsetRange(from, series.highestOffset), offsetRange(0, series.highestOffset)];
-  // A contested chain does not prove that the consumer went back to what its other chains have jumped over.
-  const uncontested = contested.length === 0 ? [] : matching.filter((chain) => !contested.includes(chain));
-  const jumped = union(
-    ambiguousOffsets(classification, session, [...matching, ...rivals], from),
-    ...uncontested.map((chain) => skippedOffsetsOf(chain, from, uncontested)),
-  );
+  const jumped = ambiguousOffsets(classification, session, matching, from);
   const ambiguous = intersect(committed, fetchedOffsetsOf(matching), jumped);
   const fetched = union(
     intersect(passed, fetchedOffsetsOf(matching)),
     intersect(committed, fetchedOffsetsOf(exclusive)),
   );
-  classification.mark('read', subtract(fetched, ambiguous, unprovenOffsets(matching, [...earlier, series], history)));
+  classification.mark('read', subtract(fetched, ambiguous, unproven));
   const received = union(fetchedOffsetsOf(possible), sentToGroup(history, series));
   classification.markUnknown(intersect(passed, received), 'uncommitted');
   // Fetches with another client id make an earlier skip uncertain only where the commits have passed over it again.
@@ -281,21 +241,8 @@ function classifySeries(
   const replayed = union(fetchedOffsetsOf(sameClientId), offsetRange(series.firstOffset, series.highestOffset));
   const uncertain = union(passed, intersect(union(...classification.skipped.values()), replayed));
   classification.markUnknown(intersect(uncertain, committed, fetchedOffsetsOf(possible)), 'ambiguous');
-  classifyGaps(classification, subtract(passed, received), session, matching, history, log);
-}
-
-/**
- * True when the current chains prove the consumer's position. Only a member's first connection may start at any offset;
- * during a reconnect, another application with its client id matches too.
- */
-function provesPosition(
-  current: readonly FetchChain[],
-  { memberId, connectedMs, beforeOffset }: ConsumerSession,
-  matching: readonly FetchChain[],
-  { completeSinceMs }: PartitionHistory,
-): boolean {
-  const first = connectedMs > 0 && completeSinceMs <= connectedMs ? matching[0] : undefined;
-  return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, matching));
+  classification.markUnknown(intersect(passed, unproven), history.completeSinceMs > 0 ? 'history-lost' : 'ambiguous');
+  classifyGaps(classification, subtract(passed, received, unproven), session, matching, history, log);
 }
 
 /** Classifies the offsets after the commit. The consumer may have passed some of them without committing yet. */
@@ -327,7 +274,8 @@ function classifyUncommitted(
   classification.mark('waiting', offsetRange(Math.max(from, log.startOffset), log.endOffset));
   if (session === undefined && missed.length === 0) return;
   const received = union(fetchedOffsetsOf(matching), sentToGroup(history, { lastMs }));
-  classification.mark('read', intersect(missed, fetchedOffsetsOf(matching.filter(isOwn))));
+  const unproven = session?.memberId ? unprovenOffsets(session, matching, history) : [];
+  classification.mark('read', subtract(intersect(missed, fetchedOffsetsOf(matching.filter(isOwn))), unproven));
   classification.markUnknown(intersect(missed, received), 'uncommitted');
   classification.mark('deleted', subtract(deletedRange, received));
   // A client outside the group counts only from its first commit on, whatever its client id.
@@ -343,7 +291,7 @@ function classifyUncommitted(
   );
   const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
   const certain = isLive
-    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), fetchedOffsetsOf(matching))
+    ? subtract(intersect(jumped, offsetRange(0, Math.min(...positions))), fetchedOffsetsOf(matching), unproven)
     : [];
   const withoutHistory = subtract(
     classifyGaps(classification, subtract(certain, received), session, matching, history, log),
@@ -351,27 +299,22 @@ function classifyUncommitted(
   );
   const uncommitted = subtract(classification.markUnknown(intersect(certain, received), 'uncommitted'), deletedRange);
   if (committed !== null) {
-    const unproven = provesPosition(current, session, matching, history)
-      ? []
-      : intersect(certain, union(...classification.skipped.values()));
-    classification.mark('deleted', intersect(unproven, deletedRange));
     // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
-    classification.mark('waiting', union(withoutHistory, uncommitted, subtract(unproven, deletedRange)));
+    classification.mark('waiting', union(withoutHistory, uncommitted));
     return;
   }
   // A member that joined under an earlier coordinator may have begun anywhere.
   if (matching.length === 0 && session.connectedMs === 0)
     classification.possibleLag = classification.markUnknown(classification.waiting, 'history-lost');
-  else if (isStartLost(session, matching, history))
-    classification.possibleLag = classification.markUnknown(
-      subtract(union(jumped, offsetRange(from, history.completeFromOffset)), deletedRange),
-      'history-lost',
-    );
   // The uncommitted start of a client outside the group ends with its connections.
   else if (isLive || current.some(({ first }) => first.closedMs === null))
     classification.possibleLag = union(
       withoutHistory,
       classification.markUnknown(subtract(jumped, certain, deletedRange), 'ambiguous'),
+      classification.markUnknown(
+        subtract(intersect(unproven, offsetRange(from, history.completeFromOffset)), deletedRange),
+        'history-lost',
+      ),
     );
 }
 

@@ -39,6 +39,14 @@ export interface ConsumerSession {
   readonly lastMs: number;
 }
 
+/** The fetches that all replicas of a partition reported. */
+export interface PartitionFetches {
+  readonly chains: readonly FetchChain[];
+  /** The fetch history of every replica is complete after this time, and from this offset on. */
+  readonly completeSinceMs: number;
+  readonly completeFromOffset: number;
+}
+
 const NO_GROUPS: ReadonlySet<string> = new Set();
 
 export function fetchedOffsetsOf(chains: readonly Pick<FetchChain, 'deliveries'>[]): OffsetRanges {
@@ -125,60 +133,13 @@ function beginsSession({ deliveries }: FetchChain, { beforeOffset, beforeMs, fir
 }
 
 /**
- * A consumer with `assign()` may reconnect before its first commit, or after a producer's. Returns the pairs of chains that show this: one
- * began the session and was closed before the committer connected, and the other goes on at exactly its next offset.
- */
-function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[]): FetchChain[] {
-  const { memberId, clientId, connectedMs, beforeMs, firstMs } = session;
-  if (memberId !== '') return [];
-  const unjoined = all.filter(
-    ({ first, members }) => members.length === 0 && first.clientId === clientId && first.firstMs <= firstMs,
-  );
-  const lost = unjoined.filter(
-    (chain) => beforeMs <= closedMsOf(chain) && closedMsOf(chain) < connectedMs && beginsSession(chain, session),
-  );
-  const resumed = unjoined.filter((chain) => closedMsOf(chain) >= connectedMs && !beginsSession(chain, session));
-  return resumed.flatMap((chain) => {
-    const previous = lost.findLast(
-      (other) => takesOver(chain, other) && other.deliveries.at(-1)?.endOffset === chain.first.firstOffset,
-    );
-    return previous === undefined ? [] : [previous, chain];
-  });
-}
-
-/** Adds each chain that goes on where one of these was closed, also through several reconnects. `all` is oldest first. */
-function withReconnects(chains: readonly FetchChain[], all: readonly FetchChain[]): FetchChain[] {
-  const continued = [...chains];
-  for (const chain of all)
-    if (!chains.includes(chain) && continued.some((other) => !areConcurrent(chain, other) && takesOver(chain, other)))
-      continued.push(chain);
-  return continued;
-}
-
-/**
- * The later connections of a member that continue no earlier one, beside an unmatched connection with its client id. Another application
- * may have connected first, for example to a new leader.
- */
-function contestedChains(matching: readonly FetchChain[], unmatched: readonly FetchChain[]): FetchChain[] {
-  return matching
-    .slice(1)
-    .filter((chain) => unmatched.some((other) => areConcurrent(chain, other)))
-    .filter((chain) => !matching.some((other) => other !== chain && takesOver(chain, other)));
-}
-
-/**
  * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
- * one. For lack of a better match, it may also have received the records of `possible`. `rivals` may be its chains in
- * place of the matching ones, so they prove nothing, and make unknown what they have jumped over. `contested` are
- * the matching reconnects with such a rival.
+ * one. For lack of a better match, it may also have received the records of `possible`.
  */
 export function matchChains(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
-  const reconnected = new Set(reconnectedChains(session, all).map(({ first }) => first));
   const overlapping: FetchChain[] = all
-    .filter(
-      (chain) => chain.first.firstMs <= lastMs && (closedMsOf(chain) >= connectedMs || reconnected.has(chain.first)),
-    )
+    .filter((chain) => chain.first.firstMs <= lastMs && closedMsOf(chain) >= connectedMs)
     .map((chain) => ({ ...chain, deliveries: chain.deliveries.filter(({ firstMs }) => firstMs <= lastMs) }));
   const sameClientId = overlapping.filter(({ first }) => first.clientId === clientId);
   const begins = (chain: FetchChain): boolean => beginsSession(chain, session);
@@ -190,36 +151,49 @@ export function matchChains(session: ConsumerSession, all: readonly FetchChain[]
   const unclaimed = sameClientId.filter((chain) => chain.members.length === 0 || matchesGroup(chain, groupId));
   const candidates = wasSeenJoining && joined.some(begins) ? joined : unclaimed;
   const starts = candidates.filter(begins);
-  const continued = withReconnects(starts, candidates);
   const matching = candidates.filter(
     (chain) =>
-      continued.includes(chain) ||
-      reconnected.has(chain.first) ||
+      starts.includes(chain) ||
       (joined.includes(chain) && matchesOnlyGroup(chain, groupId)) ||
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
   );
-  // A member that joined under an earlier coordinator is in the middle of its session, so its commits may cover fetches from any offset.
-  const isRestoredCommitter = memberId !== '' && !wasSeenJoining && Number.isFinite(lastMs);
-  const unmatched = wasSeenJoining
-    ? sameClientId.filter((it) => it.members.length === 0 && !matching.includes(it))
-    : [];
-  const contested = contestedChains(matching, unmatched);
-  const rivals = isRestoredCommitter
-    ? candidates.filter((it) => !it.first.isFromEnd && !matching.includes(it))
-    : unmatched.filter((it) => contested.some((chain) => areConcurrent(chain, it)));
   // Some applications consume with one client, and commit with another.
   const anonymous = matching.length > 0 ? [] : overlapping.filter(({ members }) => members.length === 0);
-  const possible = [...matching, ...rivals, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
-  const contenders = [...matching, ...rivals];
+  const possible = [...matching, ...anonymous, ...(wasSeenJoining || starts.length > 0 ? [] : sameClientId)];
   const exclusive = matching.filter((chain) =>
-    contenders.every((other) => other === chain || !areConcurrent(chain, other)),
+    matching.every((other) => other === chain || !areConcurrent(chain, other)),
   );
-  return { matching, exclusive, possible, rivals, contested, startMs: starts.at(-1)?.first.firstMs };
+  return { matching, exclusive, possible, startMs: starts.at(-1)?.first.firstMs };
 }
 
-/** True when a chain begins at the committed offset, or where another chain of the session has stopped. */
-export function resumes(chain: FetchChain, committed: number | null, matching: readonly FetchChain[]): boolean {
-  return chain.first.firstOffset === committed || matching.some((other) => other !== chain && takesOver(chain, other));
+/**
+ * The offsets about which the chains that match a session prove nothing. After lost history or a reconnect, a new connection may be that of
+ * another application with the same client id.
+ */
+export function unprovenOffsets(
+  { memberId, clientId, connectedMs, beforeOffset, beforeMs, lastMs }: ConsumerSession,
+  matching: readonly FetchChain[],
+  { chains, completeSinceMs, completeFromOffset }: PartitionFetches,
+): OffsetRanges {
+  // A member that has handed over the partition stays connected.
+  const isActive = (chain: FetchChain): boolean => lastActiveMs(chain) >= beforeMs && chain.first.firstMs <= lastMs;
+  const unjoined = chains.filter((it) => it.members.length === 0 && it.first.clientId === clientId && isActive(it));
+  const own = memberId === '' ? unjoined : matching;
+  const isReconnect = (chain: FetchChain): boolean =>
+    (connectedMs === 0 && beforeOffset !== null) ||
+    (connectedMs < completeSinceMs && completeSinceMs <= chain.first.firstMs) ||
+    own.some((it) => it.first.firstMs < chain.first.firstMs && !areConcurrent(it, chain));
+  const isShared = (chain: FetchChain): boolean =>
+    isActive(chain) && unjoined.some((it) => it.first !== chain.first && areConcurrent(chain, it));
+  const reconnects = own.filter(isReconnect);
+  const lostOffset = memberId !== '' && connectedMs > 0 ? 0 : completeFromOffset;
+  const endOffset = reconnects.some(isShared) ? Number.POSITIVE_INFINITY : lostOffset;
+  if (Number.isFinite(lastMs)) return offsetRange(0, endOffset);
+  // After the commit, the doubt is limited to the offset at which a new connection began, so that it adds no lag.
+  const starts = reconnects
+    .filter((chain) => !own.some((it) => it !== chain && takesOver(chain, it)))
+    .map(({ first }) => Math.max(lostOffset, first.firstOffset));
+  return offsetRange(0, Math.max(Math.min(endOffset, beforeOffset ?? 0), ...starts));
 }
 
 /** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */

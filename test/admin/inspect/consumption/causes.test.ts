@@ -220,6 +220,11 @@ test.each([
   expect(ledgerOfLiveMember(0, null, [fetch], RESTARTED)).toMatchObject({ unknown, possibleLag: unknown });
 });
 
+test('a member without a commit has no lag after it has started at the end and reconnected there', () => {
+  const ledger = ledgerOfLiveMember(1000, null, [AT_END, { ...AT_END, nodeId: 2, isFromEnd: false }]);
+  expect([ledger.waiting, ledger.possibleLag, ...ledger.skipped]).toEqual([[], [], ['latest', [[0, 9]]]]);
+});
+
 test('a fetch from the end does not make a skip of the records that a member may have read before a restart', () => {
   const series = [seriesOf({ memberId: 'm', clientId: 'app', connectedMs: 0, assignedMs: 0 }, 20_000, null, 4)];
   const ledger = ledgerOfLiveMember(0, 4, [AT_END], { ...RESTARTED, series });
@@ -241,12 +246,22 @@ test.each([
   expect(skipped.get('reset')).toEqual([[firstSkipped, 10]]);
 });
 
-test("records that only a concurrent application with a restored member's client id has fetched are unknown", () => {
+test('the records that a restored member passes beside an application with its client id are unknown', () => {
   const own = member({ startMs: 1000, fetched: [4, 6], commit: [4, 10] });
   const other = member({ startMs: 1100, fetched: [0, 10], commit: [0, 10] });
   const ledger = ledgerFor('g', 10, [], {
     chains: runStepsSync(fetchChainsOf([own.delivery, other.delivery], [])),
     series: [{ ...own.series, connectedMs: 0 }],
   });
-  expect(ledger).toMatchObject({ read: [[4, 6]], unknown: expect.arrayContaining([[6, 10]]) });
+  expect([ledger.read, ledger.unknown]).toEqual([[], [[0, 10]]]);
+});
+
+test('a restored member that takes over from another one with its client id reads its records', () => {
+  const earlier = member({ startMs: 1000, fetched: [0, 4], commit: [0, 4], delivery: { closedMs: null } });
+  const later = member({ startMs: 6000, fetched: [4, 10], commit: [4, 10], delivery: { closedMs: null } });
+  const ledger = ledgerFor('g', 10, [], {
+    chains: runStepsSync(fetchChainsOf([earlier.delivery, later.delivery], [])),
+    series: [earlier, later].map(({ series }) => ({ ...series, connectedMs: 0 })),
+  });
+  expect(ledger.read).toEqual([[0, 10]]);
 });

@@ -64,6 +64,7 @@ test.each([
   ['after a restart, an uncommitted start with assign() in a new partition is lag', 600030005],
   ['the uncommitted start of a consumer with assign() that has ended is lag', 630060170],
   ['a compacted offset in a deleted fetch counts like the records around it', 660030166],
+  ["after a restart, a twin that resumes at the commit does not turn a member's seek into read records", 186627842],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */

@@ -38,19 +38,16 @@ function classify(onOldLeader: Connection, onNewLeader: readonly Connection[], c
   return { read: read.join(' '), unknown: unknown.join(' ') };
 }
 
-test.each([
-  [9, '0,3 7,9'],
-  [20, '0,3 7,20'],
-])('one of two connections that fetch skipped records proves no replay, with the commit %i', (committed, read) => {
-  expect(classify(WITH_SEEK, [[[0, 20]], [[3, 20]]], committed)).toEqual({ read, unknown: '3,7' });
+test('one of two connections that fetch skipped records proves no replay', () => {
+  expect(classify(WITH_SEEK, [[[0, 20]], [[3, 20]]], 9)).toEqual({ read: '0,3 7,9', unknown: '3,7' });
 });
 
-test('the records that the second of two connections jumps over are unknown', () => {
-  expect(classify([[0, 9]], [[[10, 20]], [[15, 20]]], 20)).toEqual({ read: '0,9 15,20', unknown: '10,15' });
-});
-
-test('a connection that continues the old one is the member, whatever the second one does', () => {
-  expect(classify([[0, 9]], [[[9, 20]], [[15, 20]]], 20)).toEqual({ read: '0,20', unknown: '' });
+test.each<[string, Connection, number, number]>([
+  ['fetch skipped records', WITH_SEEK, 0, 3],
+  ['begin at later offsets', [[0, 9]], 10, 15],
+  ['include one that continues the old one', [[0, 9]], 9, 15],
+])('the passed records are unknown after a commit beside two connections that %s', (_, before, first, second) => {
+  expect(classify(before, [[[first, 20]], [[second, 20]]], 20)).toEqual({ read: '', unknown: '0,20' });
 });
 
 test("the member's first connection is not doubted", () => {
