@@ -63,7 +63,10 @@ export class GroupMetrics {
     const currentSum = exposition.gauge('kafka_consumergroup_current_offset_sum', 'The sum of the committed offsets');
     const lagSum = exposition.gauge('kafka_consumergroup_lag_sum', 'Consumer lag, summed over a topic');
     let written = 0;
-    for (const { groupId, topic, offsets } of groupOffsets) {
+    for (const { groupId, topic, offsets: all } of groupOffsets) {
+      // A negative commit means that there is no offset.
+      const offsets = all.filter(({ offset }) => offset >= 0);
+      if (offsets.length === 0 && all.length > 0) continue;
       const prefix = `{consumergroup="${escapeLabel(groupId)}",topic="${topic}"`;
       let offsetTotal = 0;
       let lagTotal = 0;

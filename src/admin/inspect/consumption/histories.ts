@@ -123,12 +123,14 @@ export class PartitionHistories {
     const group = this.#groups.get(groupId);
     if (group === undefined) return () => undefined;
     const clientIds = new Map([...group.sessions, ...members].map(({ memberId, clientId }) => [memberId, clientId]));
-    // Until a restored member's first heartbeat, its commit in a transaction is recorded with the producer's client id.
-    const withOwnClientId = (series: CommitSeries): CommitSeries =>
-      series.connectedMs === 0 ? { ...series, clientId: clientIds.get(series.memberId) || series.clientId } : series;
-    const commits = new Map(
-      group.commits.map((commit) => [nameOfPartition(commit), commit.series?.map(withOwnClientId)]),
-    );
+    const normalized = (series: CommitSeries): CommitSeries => ({
+      ...series,
+      // Until a restored member's first heartbeat, its commit in a transaction is recorded with the producer's client id.
+      clientId: (series.connectedMs === 0 && clientIds.get(series.memberId)) || series.clientId,
+      // A negative commit, as from kafkajs's `resetOffsets`, means that there is no offset.
+      beforeOffset: (series.beforeOffset ?? -1) < 0 ? null : series.beforeOffset,
+    });
+    const commits = new Map(group.commits.map((commit) => [nameOfPartition(commit), commit.series?.map(normalized)]));
     const sessions = new Map(group.sessions.map((session) => [session.memberId, session]));
     const standalone = members.length === 0 ? standaloneConsumer(group, this.#deliveriesByClientId) : undefined;
     const restoredMembers = group.sessions.filter(({ joinedMs }) => joinedMs === null);
@@ -143,8 +145,10 @@ export class PartitionHistories {
           ...partitionInfo.replicas.map((id) => replicas.find(({ nodeId }) => nodeId === id)?.[field] ?? Infinity),
         );
       const series = commits.get(nameOfPartition(entry)) ?? [];
-      const last =
-        entry.committed === null ? group.sessions.findLast((it) => it.end && mayHaveOwned(it, entry)) : undefined;
+      // A member from before a negative commit does not show where the group will begin.
+      const isLast = (it: MemberSession): boolean =>
+        it.end !== null && it.assignedMs > (series.at(-1)?.lastMs ?? -1) && mayHaveOwned(it, entry);
+      const last = entry.committed === null ? group.sessions.findLast(isLast) : undefined;
       const member = entry.member ? { connectedMs: 0, ...entry.member, ...sessions.get(entry.member.memberId) } : last;
       const consumer = standalone ?? (member && { ...member, lastMs: Number.POSITIVE_INFINITY });
       const deleted = group.deletedTopics?.find(({ name }) => name === entry.topic);

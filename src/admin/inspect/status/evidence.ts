@@ -58,7 +58,8 @@ export function* evidenceOf(
         ...(entry.isLagEstimate && { isLagEstimate: true }),
         ...(consumption && { consumption }),
         nextRecordMs: null,
-        commitHistory,
+        // A negative commit means that there is no offset, so the history begins anew.
+        commitHistory: commitHistory.slice(commitHistory.findLastIndex(([, offset]) => offset < 0) + 1),
         isHistoryTruncated,
         endOffsetHistory: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
         fetchHistories,

@@ -54,7 +54,7 @@ async function offsetRows(context: GroupsContext, group: GroupDescription): Prom
   const rowOf = ({ topic, partition }: TopicPartition, owner: Pick<OffsetRow, 'consumerId' | 'host' | 'clientId'>) => {
     const name = partitionName(topic, partition);
     const found = committed.get(name)?.committed;
-    const leaderEpoch = found === undefined || found.leaderEpoch < 0 ? undefined : found.leaderEpoch;
+    const leaderEpoch = !found || found.leaderEpoch < 0 ? undefined : found.leaderEpoch;
     return {
       topic,
       partition,
@@ -77,7 +77,7 @@ async function offsetRows(context: GroupsContext, group: GroupDescription): Prom
 }
 
 function lagOf({ currentOffset, logEndOffset }: OffsetRow): number | undefined {
-  if (currentOffset === undefined || currentOffset === -1 || logEndOffset === undefined) return undefined;
+  if (currentOffset === undefined || logEndOffset === undefined) return undefined;
   return logEndOffset - currentOffset;
 }
 

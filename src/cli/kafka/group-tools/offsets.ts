@@ -1,4 +1,4 @@
-import { listConsumerGroupOffsets, type OffsetAndMetadata } from '../../../client/admin/groups/group-offsets.ts';
+import { type CommittedOffset, listConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt } from '../../../client/admin/topics/offsets.ts';
 import type { Result } from '../../../client/types.ts';
@@ -11,11 +11,6 @@ import { logLine } from '../../java/log-line.ts';
 import { isTerminalOutput } from '../../terminal/terminal.ts';
 import { unknownTopicMessage } from '../admin/not-found-messages.ts';
 import { futureException, type GroupsContext, runtimeException, throwableText } from './context.ts';
-
-/** A committed offset with its partition. */
-export interface CommittedOffset extends TopicPartition {
-  readonly committed: OffsetAndMetadata;
-}
 
 export async function orRuntimeException<T>(call: Promise<T>): Promise<T> {
   try {
@@ -30,16 +25,12 @@ function valueOrThrow<T>(result: Result<T> | undefined): T | undefined {
   return result;
 }
 
-/** The offsets that the group has committed, by `topic-partition`. */
+/** The offsets that the group has committed, by `topic-partition`. As in Kafka, a negative commit is listed without an offset. */
 export async function committedOffsets(context: GroupsContext, groupId: string): Promise<Map<string, CommittedOffset>> {
   const { client, timeoutMs } = context;
   const groups = new Map([[groupId, undefined]]);
   const results = await orRuntimeException(listConsumerGroupOffsets(client, groups, { timeoutMs }));
-  const found = new Map<string, CommittedOffset>();
-  for (const [name, { topic, partition, committed }] of valueOrThrow(results.get(groupId)) ?? []) {
-    if (committed !== null) found.set(name, { topic, partition, committed });
-  }
-  return found;
+  return valueOrThrow(results.get(groupId)) ?? new Map();
 }
 
 /** The offsets at a time in ms or at an OffsetSpec, by `topic-partition`; -1 when there is none. */

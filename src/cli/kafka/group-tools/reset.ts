@@ -100,7 +100,9 @@ export async function confirmAndSetOffsets(context: GroupsContext, plans: readon
 
 export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartitionName> {
   return new Map(
-    [...(await committedOffsets(context, group))].map(([name, { committed }]) => [name, committed.offset]),
+    [...(await committedOffsets(context, group))].flatMap(([name, { committed }]) =>
+      committed === null ? [] : [[name, committed.offset]],
+    ),
   );
 }
 

@@ -23,7 +23,7 @@ export interface OffsetAndMetadata {
   readonly metadata: string;
 }
 
-interface CommittedOffset extends TopicPartition {
+export interface CommittedOffset extends TopicPartition {
   readonly committed: OffsetAndMetadata | null;
 }
 
