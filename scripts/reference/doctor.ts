@@ -67,7 +67,10 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   'group-rebalancing': [N, 'A group is rebalancing.'],
   'group-at-the-end': [N, 'A group is caught up.'],
   'group-working': [N, 'A group has lag, and advances.'],
-  'records-deleted-unread': [WN, 'Records were deleted before a group consumed them. A note after 15 minutes.'],
+  'records-deleted-unread': [
+    WN,
+    'Records were deleted before a group consumed or committed them. A note after 15 minutes.',
+  ],
   'records-dropped': [WN, 'A share group dropped records at its delivery limit. A note after 15 minutes.'],
   'records-skipped': [
     WN,
@@ -78,7 +81,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
     'One of several consumers with the same `client.id` started at the end, and skipped records.',
   ],
   'topic-recreated': [N, 'The offsets of a stopped group were deleted with a topic, and the new topic has records.'],
-  'records-not-known': [N, 'The broker does not know whether a group consumed some records.'],
+  'records-not-known': [N, 'The broker does not know whether a group consumed some records. Only in JSON.'],
   'more-members-than-partitions': [W, 'Some members are idle, because there are too few partitions.'],
   'advertised-address-unreachable': [P, 'An advertised address does not resolve, or is unreachable from here.'],
   'other-cluster': [P, 'An advertised address belongs to another cluster.'],

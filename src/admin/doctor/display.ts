@@ -11,6 +11,8 @@ import type { Finding } from './types.ts';
 
 const MAX_PER_RULE = 8;
 const MAX_EFFECTS = 4;
+/** The first repeats a part of the group's status, and nobody can act on the second. */
+const JSON_ONLY_RULES: ReadonlySet<string> = new Set(['member-does-not-fetch', 'records-not-known']);
 const BROKER_DOWN = ['broker-missing', 'broker-silent', 'advertised-address-unreachable', 'disk-failed'];
 
 interface CausalLink {
@@ -64,7 +66,7 @@ const CAUSAL_LINKS: readonly CausalLink[] = [
 /** True for a note that only describes the state of a group. */
 function isStateNote({ rule, severity }: Finding): boolean {
   if (severity !== 'note' || rule === 'nothing-committed') return false;
-  return STATUS_RULE_NAMES.has(rule) || rule === 'records-not-known' || rule === 'streams-not-ready';
+  return STATUS_RULE_NAMES.has(rule) || rule === 'streams-not-ready';
 }
 
 function isCause({ rule, severity, about }: Finding, effect: Finding, { subject, causes }: CausalLink): boolean {
@@ -130,8 +132,7 @@ export function findingsForDisplay(
   isGroupNamed = false,
   listCommand = 'ottla doctor --json',
 ): Finding[] {
-  // `member-does-not-fetch` repeats a part of the group's status.
-  const relevant = findings.filter((it) => it.rule !== 'member-does-not-fetch' && (isGroupNamed || !isStateNote(it)));
+  const relevant = findings.filter((it) => !JSON_ONLY_RULES.has(it.rule) && (isGroupNamed || !isStateNote(it)));
   const byRule = groupBy(
     sortBySeverity(byRootCause(oncePerLeniency(relevant))),
     ({ rule, severity }) => `${rule} ${severity}`,

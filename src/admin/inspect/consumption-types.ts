@@ -57,6 +57,8 @@ export interface PartitionConsumption {
   readonly lastDataLossAtMs: number | null;
   /** The deleted records after the committed offset that the group did not receive, or may not have. */
   readonly deletedUnreadCount: number;
+  /** The part of `counts.unknown` that was deleted before the group committed it, with its first offset. */
+  readonly deletedUncommitted?: { readonly offset: number; readonly count: number };
   /** The part of `counts.unknown` that may be lag, because nothing is committed in the partition. */
   readonly possibleLag: number;
   /** Null when no record is unknown. */

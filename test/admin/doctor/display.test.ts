@@ -42,10 +42,10 @@ test('a leniency is shown once, with the other groups that rely on it', () => {
   expect(findings.map(({ evidence }) => evidence)).toEqual([['one', 'other groups: b'], ['two']]);
 });
 
-test('the state of a group is shown only on request, and skipped records always', () => {
+test('the state of a group is shown only on request, skipped records always, and doubts never', () => {
   const findings = ['group-at-the-end', 'records-not-known', 'records-skipped'].map((rule) => found(rule, 'note'));
   expect(shown(findings)).toEqual(['note: records-skipped.']);
-  expect(shown(findings, true)).toHaveLength(3);
+  expect(shown(findings, true)).toEqual(['note: group-at-the-end.', 'note: records-skipped.']);
 });
 
 const outOfRange = (severity: Finding['severity'], reason: string, partition = 0): Finding => ({

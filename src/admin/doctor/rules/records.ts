@@ -4,7 +4,7 @@ import { byTopic } from '../../../client/admin/by-topic.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/consumption/messages.ts';
-import { missedRecordsOf } from '../../inspect/consumption/totals.ts';
+import { deletedUncommittedOf, missedRecordsOf } from '../../inspect/consumption/totals.ts';
 import type { MissedRecords } from '../../inspect/consumption-types.ts';
 import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
@@ -41,7 +41,7 @@ function suggestReread(groupId: string, topic: string, prefix: CommandPrefix): O
   );
 }
 
-function missedRangesText(missed: readonly MissedRecords[]): string {
+function missedRangesText(missed: readonly MissedRecords<string>[]): string {
   return formatList(
     missed,
     (entry) =>
@@ -111,7 +111,7 @@ function isTakenOver(topic: string, oldId: string, evidence: readonly GroupEvide
 }
 
 export const MISSED_RECORD_RULES: readonly Rule[] = [
-  // Records that were deleted before the group received them, and that it has since moved past.
+  // Records that were deleted before the group received or committed them, and that it has since moved past.
   rule({
     names: ['records-deleted-unread'],
     needs: ['groups', 'history'],
@@ -119,19 +119,22 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     checkName: 'no record was deleted before its group read it',
     *findInGroup({ groupId, groupType, partitions: all }, { nowMs }) {
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
-        const lost = missedRecordsOf(partitions).filter(({ cause }) => isLoss(cause));
+        const lost = [
+          ...missedRecordsOf(partitions).filter(({ cause }) => isLoss(cause)),
+          ...deletedUncommittedOf(partitions),
+        ];
+        if (lost.length === 0) continue;
         const isRecent = partitions.some(
-          ({ consumption }) =>
-            consumption?.counts.deleted && nowMs - (consumption.lastDataLossAtMs ?? nowMs) < RECENT_LOSS_MS,
+          ({ partition, consumption }) =>
+            lost.some((it) => it.partition === partition) &&
+            nowMs - (consumption?.lastDataLossAtMs ?? nowMs) < RECENT_LOSS_MS,
         );
-        for (const message of missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
-          yield {
-            severity: isRecent ? 'warning' : 'note',
-            about: { topic },
-            sentence: message,
-            evidence: [missedRangesText(lost)],
-          };
-        }
+        yield {
+          severity: isRecent ? 'warning' : 'note',
+          about: { topic },
+          sentence: missedRecordMessages(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss).join(' '),
+          evidence: [missedRangesText(lost)],
+        };
       }
     },
   }),
@@ -207,7 +210,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       }
     },
   }),
-  // Only JSON and `--group` show this note. Without any history, `history-not-examined` replaces it.
+  // Only JSON has this note. Without any history, `history-not-examined` replaces it.
   rule({
     names: ['records-not-known'],
     needs: ['groups', 'history'],

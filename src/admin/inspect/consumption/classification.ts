@@ -26,7 +26,7 @@ import {
   skippedOffsetsOf,
   unprovenOffsets,
 } from './fetch-chains.ts';
-import { intersect, type OffsetRanges, offsetRange, subtract, union } from './offset-ranges.ts';
+import { intersect, type OffsetRanges, offsetRange, sizeOf, subtract, union } from './offset-ranges.ts';
 
 /** The commit and fetch history that the coordinator and all replicas of a partition reported. */
 export interface PartitionHistory extends PartitionFetches {
@@ -46,6 +46,8 @@ export class OffsetClassification {
   read: OffsetRanges = [];
   waiting: OffsetRanges = [];
   deleted: OffsetRanges = [];
+  /** The offsets that were deleted before the group committed them, whether or not it had fetched them. */
+  deletedUncommitted: OffsetRanges = [];
   /** The unknown offsets that the group may yet consume. */
   possibleLag: OffsetRanges = [];
   readonly skipped = new Map<SkipCause, OffsetRanges>();
@@ -84,11 +86,27 @@ export class OffsetClassification {
     if (marked.length > 0) this.unknownCause = cause;
     return marked;
   }
+
+  /** Notes the unknown ones of some offsets that were found deleted at a time, while they were not committed. */
+  noteDeletedUncommitted(offsets: OffsetRanges, timeMs: number | null): void {
+    const unknown = offsets.length === 0 ? offsets : intersect(offsets, this.unknown);
+    if (unknown.length === 0) return;
+    this.deletedUncommitted = union(this.deletedUncommitted, unknown);
+    if (timeMs !== null) this.lastDataLossAtMs = Math.max(timeMs, this.lastDataLossAtMs ?? 0);
+  }
 }
 
 /** The log start offset at a time, or a later one when the history is truncated. */
 function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOffsets): number {
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
+}
+
+/** An offset that the log start had certainly reached at a time. */
+function provenLogStartAt(timeMs: number, history: PartitionHistory, log: LogOffsets): number {
+  if (Math.max(history.completeSinceMs, history.deletions[0]?.[0] ?? 0) <= timeMs)
+    return logStartAt(timeMs, history, log);
+  const earlier = history.chains.flatMap(({ deliveries }) => deliveries.filter(({ firstMs }) => firstMs <= timeMs));
+  return Math.max(0, ...earlier.map(({ logStartOffset }) => logStartOffset));
 }
 
 /** The offsets that the group's consumers may have received until the end of a session, whether or not they committed them. */
@@ -243,6 +261,13 @@ function classifySeries(
   classification.markUnknown(intersect(uncertain, committed, fetchedOffsetsOf(possible)), 'ambiguous');
   classification.markUnknown(intersect(passed, unproven), history.completeSinceMs > 0 ? 'history-lost' : 'ambiguous');
   classifyGaps(classification, subtract(passed, received, unproven), session, matching, history, log);
+  // The consumer's next records were deleted between two of its fetches.
+  for (const { deliveries } of exclusive)
+    for (const [at, { logStartOffset, firstMs }] of deliveries.slice(1).entries())
+      classification.noteDeletedUncommitted(
+        intersect(passed, offsetRange(deliveries[at]?.endOffset ?? 0, logStartOffset)),
+        firstMs,
+      );
 }
 
 /** Classifies the offsets after the commit. The consumer may have passed some of them without committing yet. */
@@ -349,6 +374,17 @@ export function classifyOffsets(
     'history-lost',
   );
   classifyUncommitted(classification, committed, history, log);
+  const noteDeleted = (offset: number, logStartOffset: number, timeMs: number | null): void => {
+    const deleted = offsetRange(offset, logStartOffset);
+    // A single offset that was sent and never committed is most likely the marker of a transaction.
+    const isMarker =
+      sizeOf(deleted) === 1 && intersect(deleted, sentToGroup(history, { lastMs: timeMs ?? Infinity })).length > 0;
+    if (!isMarker) classification.noteDeletedUncommitted(deleted, timeMs);
+  };
+  for (const { beforeOffset, peakOffset = 0, firstMs } of history.series)
+    if (beforeOffset !== null)
+      noteDeleted(Math.max(beforeOffset, peakOffset), provenLogStartAt(firstMs, history, log), firstMs);
+  if (committed !== null) noteDeleted(committed, log.startOffset, null);
   return classification;
 }
 

@@ -200,16 +200,17 @@ function withCounts(
     committed !== null || classification.unknownCause !== 'no-history' || classification.waiting.length > 0;
   const hasPosition = isKnown && (classification.waiting.length > 0 || possibleLag === 0);
   const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
-  // A single offset that was sent and never committed is most likely the marker of a transaction.
-  const possiblyLostCount = sizeOf(intersect(classification.unknown, deletedAfterCommit));
+  const deletedUncommitted = intersect(classification.deletedUncommitted, classification.unknown);
   const possibleCount = countOf(intersect(classification.unknown, classification.ambiguousSkip?.offsets ?? []));
   const consumption: PartitionConsumption = {
     counts,
     missed,
     possibleLag,
     lastDataLossAtMs: classification.lastDataLossAtMs,
-    deletedUnreadCount:
-      sizeOf(intersect(classification.deleted, deletedAfterCommit)) + (possiblyLostCount > 1 ? possiblyLostCount : 0),
+    deletedUnreadCount: sizeOf(intersect(union(classification.deleted, deletedUncommitted), deletedAfterCommit)),
+    ...(deletedUncommitted[0] && {
+      deletedUncommitted: { offset: deletedUncommitted[0][0], count: sizeOf(deletedUncommitted) },
+    }),
     unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
     next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),

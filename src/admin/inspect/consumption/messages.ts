@@ -5,7 +5,7 @@ import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { MissedRecords, PartitionConsumption, UnknownCause } from '../consumption-types.ts';
 import { formatList } from '../format.ts';
-import { droppedCountOf, missedRecordsOf } from './totals.ts';
+import { deletedUncommittedOf, droppedCountOf, missedRecordsOf } from './totals.ts';
 
 type Entry = TopicPartition & { readonly consumption?: PartitionConsumption | undefined };
 type Group = { readonly groupType: string; readonly partitions: readonly Entry[] };
@@ -39,16 +39,21 @@ export function missedRecordMessages(
   includesCause: (cause: MissedRecords['cause']) => boolean = () => true,
 ): string[] {
   const estimatePrefix = partitions.some(({ consumption }) => consumption?.isSkipEstimate) ? '~' : '';
-  const reasonOf = ({ topic, partition, offset, cause }: MissedRecords): string => {
-    if (cause === 'deleted') return cause;
+  const missed = [
+    ...missedRecordsOf(partitions).filter(({ cause }) => includesCause(cause)),
+    ...(includesCause('deleted') ? deletedUncommittedOf(partitions) : []),
+  ];
+  const reasonOf = ({ topic, partition, offset, cause }: (typeof missed)[number]): string => {
+    if (cause === 'deleted' || cause === 'uncommitted') return cause;
     const { recreated } = partitions.find((it) => it.topic === topic && it.partition === partition)?.consumption ?? {};
     if (recreated === undefined || offset > 0)
       return SKIP_TEXTS[groupType === 'share' && cause === 'latest' ? 'share' : cause];
     return `topic ${topic} was deleted and recreated (topic id ${recreated.oldTopicId}, now ${recreated.newTopicId})`;
   };
-  const missed = missedRecordsOf(partitions).filter(({ cause }) => includesCause(cause));
   return Array.from(groupBy(missed, reasonOf), ([reason, entries]) => {
     const total = entries.reduce((sum, { count }) => sum + count, 0);
+    if (reason === 'uncommitted')
+      return `${subject} may have lost records: ${recordsText(total, entries)} ${plural(total, 'was', 'were')} deleted before the group committed ${plural(total, 'it', 'them')}.`;
     return reason === 'deleted'
       ? `${subject} lost ${recordsText(total, entries)}: ${plural(total, 'it was', 'they were')} deleted before being consumed.`
       : `${subject} skipped ${estimatePrefix}${recordsText(total, entries)}: ${reason}.`;
@@ -56,7 +61,7 @@ export function missedRecordMessages(
 }
 
 /** The message about the records that a share group dropped; empty when there are none. */
-export function droppedRecordMessages(partitions: readonly Entry[]): string[] {
+function droppedRecordMessages(partitions: readonly Entry[]): string[] {
   const affected = partitions.filter(({ consumption }) => consumption?.dropped);
   return affected.length === 0
     ? []
@@ -75,14 +80,9 @@ export function unknownRecordsMessage(groupLabel: string, partitions: readonly E
     : `It is unknown whether ${groupLabel} consumed ${recordsText(total, affected)}: ${[...reasons].join(', and ')}.`;
 }
 
-/** The messages about all records that a group has skipped, lost or dropped, or may have. */
+/** The messages about all records that a group has skipped, lost or dropped. */
 export function unconsumedRecordMessages(group: Group): string[] {
-  const unknown = unknownRecordsMessage('the group', group.partitions);
-  return [
-    ...missedRecordMessages('It', group),
-    ...droppedRecordMessages(group.partitions),
-    ...(unknown ? [unknown] : []),
-  ];
+  return [...missedRecordMessages('It', group), ...droppedRecordMessages(group.partitions)];
 }
 
 /** A status label with the non-zero counts, such as `caught up, 3 skipped`. */

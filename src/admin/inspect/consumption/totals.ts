@@ -1,4 +1,5 @@
 /** Sums per-partition consumption, for a whole group or one of its topics. */
+import type { TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { ConsumptionCounts, DroppedRecords, MissedRecords, PartitionConsumption } from '../consumption-types.ts';
 
 interface Entry {
@@ -46,6 +47,17 @@ export function droppedCountOf(partitions: readonly Pick<Entry, 'consumption'>[]
 
 export function missedRecordsOf(partitions: readonly Pick<Entry, 'consumption'>[]): MissedRecords[] {
   return partitions.flatMap(({ consumption }) => consumption?.missed ?? []);
+}
+
+/** The records that were deleted before the group committed them, and that it may have fetched. */
+export function deletedUncommittedOf(
+  partitions: readonly (TopicPartition & Pick<Entry, 'consumption'>)[],
+): MissedRecords<'uncommitted'>[] {
+  return partitions.flatMap(({ topic, partition, consumption }) =>
+    consumption?.deletedUncommitted
+      ? { topic, partition, ...consumption.deletedUncommitted, cause: 'uncommitted' }
+      : [],
+  );
 }
 
 /**

@@ -5,12 +5,7 @@
  */
 
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
-import {
-  droppedRecordMessages,
-  labelWithCounts,
-  missedRecordMessages,
-  unconsumedRecordMessages,
-} from '../consumption/messages.ts';
+import { labelWithCounts, unconsumedRecordMessages } from '../consumption/messages.ts';
 import { consumptionTotalsOf, droppedCountOf, missedRecordsOf } from '../consumption/totals.ts';
 import { agoText, type CommandPrefix, formatList } from '../format.ts';
 import { assessBlockedRecords, assessPendingOffsets, isBlocked } from './blocked.ts';
@@ -50,6 +45,8 @@ export function groupStatusOf(evidence: GroupEvidence, prefix: CommandPrefix): G
   const lagging = assessed.rule === 'nothing-committed' && assessed.severity === 'note' ? [] : uncommitted;
   const { kind, place: position = null } = assessed;
   const hasPosition = position !== null && (kind === 'standing' || kind === 'crashing');
+  // A problem is reported without the records that the group did not consume, because it is more urgent.
+  const unconsumed = ['caught-up', 'stopped', 'working'].includes(kind) ? unconsumedRecordMessages(evidence) : [];
   return {
     group: evidence.groupId,
     label: hasPosition ? `${STATUS_LABELS[kind]} at ${messages.positionText(position)}` : STATUS_LABELS[kind],
@@ -62,7 +59,7 @@ export function groupStatusOf(evidence: GroupEvidence, prefix: CommandPrefix): G
     command: null,
     ...assessed,
     summary: assessed.sentence,
-    sentence: [assessed.sentence, ...unconsumedMessages(assessed, evidence)].join(' '),
+    sentence: [assessed.sentence, ...unconsumed].join(' '),
     place: position,
     lag: sumOf(uncommitted, ({ consumption, lag }) => consumption?.counts.waiting ?? lag),
     hasHistory: evidence.history !== null,
@@ -70,16 +67,6 @@ export function groupStatusOf(evidence: GroupEvidence, prefix: CommandPrefix): G
     missed: missedRecordsOf(evidence.partitions),
     lagMs: lagging.length === 0 ? null : maxOf(lagging, (partition) => lagMsOf(partition, evidence.nowMs)),
   };
-}
-
-/**
- * The messages about records that a group did not consume. A problem is reported without them, because it is more
- * urgent.
- */
-function unconsumedMessages({ kind, severity }: Assessment, evidence: GroupEvidence): string[] {
-  if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
-  if (kind !== 'working' && severity === 'note') return unconsumedRecordMessages(evidence);
-  return [...missedRecordMessages('It', evidence), ...droppedRecordMessages(evidence.partitions)];
 }
 
 /** Assesses a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */

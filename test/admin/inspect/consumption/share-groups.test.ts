@@ -1,6 +1,6 @@
 /** Goal: the account of a share group outlasts its members, and calls nothing read that a reset or a deletion has taken away. */
 import { expect, onTestFinished, test } from 'vitest';
-import { unconsumedRecordMessages } from '../../../../src/admin/inspect/consumption/messages.ts';
+import { unknownRecordsMessage } from '../../../../src/admin/inspect/consumption/messages.ts';
 import { consumptionTotalsOf } from '../../../../src/admin/inspect/consumption/totals.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { startBroker } from '../../../../src/index.ts';
@@ -42,8 +42,7 @@ async function queueWithWorker() {
     await until('the partition is unloaded', async () => (await look()).diagnostics?.shares.length === 0);
   };
   const records = async () => consumptionTotalsOf((await look()).group?.partitions ?? []).records;
-  const doubts = async () =>
-    unconsumedRecordMessages((await look()).group ?? { groupType: 'share', partitions: [] }).join(' ');
+  const doubts = async () => unknownRecordsMessage('the group', (await look()).group?.partitions ?? []);
   return { bootstrapServers, queue, work, records, doubts };
 }
 
