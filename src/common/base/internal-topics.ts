@@ -23,6 +23,11 @@ export function internalLast<T>(items: readonly T[], nameOf: (item: T) => string
 const STREAMS_TOPIC_SUFFIX =
   /-(?:changelog|repartition|subscription-(?:registration|response)-topic|KTABLE-FK-JOIN-SUBSCRIPTION-(?:REGISTRATION|RESPONSE)-\d+-topic)$/;
 
+/** True for the names that Faust, Kafka Streams and Quix Streams give to the changelogs of a group's state. */
+export function isNamedLikeChangelogOf(groupId: string, name: string): boolean {
+  return (name.startsWith(`${groupId}-`) && name.endsWith('-changelog')) || name.includes(`changelog__${groupId}--`);
+}
+
 /** True for the names that Kafka Streams gives to the topics that it creates for an application. */
 export function isNamedLikeStreamsTopic(name: string): boolean {
   return STREAMS_TOPIC_SUFFIX.test(name);

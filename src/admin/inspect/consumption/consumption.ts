@@ -10,6 +10,7 @@ import { ignoreKafkaError, successfulResults } from '../../../client/results.ts'
 import { withTimeout } from '../../../common/base/async/deadline.ts';
 import { mapInSlices, runStepsInSlices } from '../../../common/base/async/steps.ts';
 import { groupBy } from '../../../common/base/get-or-insert.ts';
+import { isNamedLikeChangelogOf } from '../../../common/base/internal-topics.ts';
 import { comparePartitions, nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
 import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from '../consumption-types.ts';
@@ -56,17 +57,28 @@ export interface ConsumptionResult<G> {
 const isUsedByGroup = ({ committed, member }: GroupPartitionInfo): boolean =>
   committed !== null || member !== undefined;
 
-/** The topics that a group subscribes to or has committed in. A streams group names its topics also while it has no tasks. */
-export function topicsOfGroup({ partitions, members, subtopologies = [] }: GroupInfo): Set<string> {
-  return new Set([
+/**
+ * The topics that a group subscribes to or has committed in. A streams group names its topics also while it has no tasks.
+ * Faust and Quix Streams also subscribe to their own changelogs, but read them only to restore state, and never commit them.
+ */
+export function topicsOfGroup(
+  { groupId, partitions, members, subtopologies = [] }: GroupInfo,
+  inferred: readonly string[] = [],
+): Set<string> {
+  const names = [
     ...partitions.filter(isUsedByGroup).map(({ topic }) => topic),
     ...members.flatMap(({ subscribedTopics }) => subscribedTopics),
-    ...subtopologies.flatMap(topicsReadBy),
-  ]);
+    ...inferred,
+  ];
+  const committed = new Set(partitions.flatMap((it) => (it.committed === null ? [] : it.topic)));
+  const inputs = names.filter((name) => committed.has(name) || !isNamedLikeChangelogOf(groupId, name));
+  // An application with state has an input.
+  return new Set([...(inputs.length > 0 ? inputs : names), ...subtopologies.flatMap(topicsReadBy)]);
 }
 
-function allPartitions(group: GroupInfo, names: Iterable<string>, topics: Topics): GroupPartitionInfo[] {
-  const partitions = new Map(group.partitions.filter(isUsedByGroup).map((entry) => [nameOfPartition(entry), entry]));
+function allPartitions(group: GroupInfo, names: ReadonlySet<string>, topics: Topics): GroupPartitionInfo[] {
+  const used = group.partitions.filter((entry) => isUsedByGroup(entry) && names.has(entry.topic));
+  const partitions = new Map(used.map((entry) => [nameOfPartition(entry), entry]));
   for (const topic of group.offsetsError === undefined ? names : []) {
     for (const partition of topics.get(topic)?.partitions.keys() ?? []) {
       const entry = { topic, partition, committed: null };
@@ -246,7 +258,7 @@ export async function computeConsumption<G extends GroupInfo>(
   const { clock } = client.environment;
   const options = { ...input, logs: input.logs && withoutStaleLogs(input.logs, groups) };
   const groupIds = groups.map(({ groupId }) => groupId);
-  const topicsByGroup = await mapInSlices(clock, groups, topicsOfGroup);
+  const topicsByGroup = await mapInSlices(clock, groups, (group) => topicsOfGroup(group));
   const queryDiagnostics = (names: readonly string[]) =>
     readDiagnostics(source, {
       groupIds,
@@ -257,14 +269,14 @@ export async function computeConsumption<G extends GroupInfo>(
   // End offsets are read before the fetch history, so that a record in flight does not look skipped.
   let topics = await withTopics(client, namesOf(), options);
   const partitionsOf = () =>
-    mapInSlices(clock, groups, (group, index) => allPartitions(group, topicsByGroup[index] ?? [], topics));
+    mapInSlices(clock, groups, (group, index) => allPartitions(group, topicsByGroup[index] ?? new Set(), topics));
   let partitions = await partitionsOf();
   let logs = await withLogs(client, partitions.flat(), topics, options);
   const queriedTopics = namesOf();
   let diagnostics = await (groups.length === 0 ? readDiagnostics(async () => [], {}) : queryDiagnostics(queriedTopics));
   const diagnosticsByGroup = new Map(diagnostics.groups.map((group) => [group.groupId, group]));
   const inferred = await mapInSlices(clock, groups, (group, index) =>
-    inferredTopics(group, diagnosticsByGroup.get(group.groupId), diagnostics).filter(
+    [...topicsOfGroup(group, inferredTopics(group, diagnosticsByGroup.get(group.groupId), diagnostics))].filter(
       (name) => !topicsByGroup[index]?.has(name),
     ),
   );

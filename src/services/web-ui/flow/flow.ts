@@ -1,5 +1,6 @@
 import { runStepsInSlices, type Steps } from '../../../common/base/async/steps.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { isNamedLikeChangelogOf } from '../../../common/base/internal-topics.ts';
 import type { HttpResult } from '../../../http/route.ts';
 import type { FaultState } from '../api.ts';
 import type { TopicActivity, TopicFetchActivity } from '../clients/api.ts';
@@ -111,8 +112,8 @@ function edgesOf(application: Application, groups: readonly MonitoredGroup[]): E
   for (const [topic, fetches] of ungrouped) {
     const { recordsPerSecond, isRateUnknown, lag } = fetches;
     const isLagEstimate = fetches.isLagEstimate || undefined;
-    // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
-    if (!STREAMS_INTERNAL_TOPIC.test(topic) || groups.length === 0)
+    // An application reads a partition of its changelog only until it has restored its state, so it is never behind there.
+    if (!groups.some(({ groupId }) => STREAMS_INTERNAL_TOPIC.test(topic) || isNamedLikeChangelogOf(groupId, topic)))
       edges.push({
         ...defaults,
         kind: 'read',
