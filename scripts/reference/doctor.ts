@@ -71,6 +71,10 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
     WN,
     'Records were deleted before a group consumed or committed them. A note after 15 minutes.',
   ],
+  'record-uncommitted': [
+    N,
+    'A consumer ended at a record, or keeps retrying it. The finding has [the command that skips it](#crashed-consumers).',
+  ],
   'records-dropped': [WN, 'A share group dropped records at its delivery limit. A note after 15 minutes.'],
   'records-skipped': [
     WN,

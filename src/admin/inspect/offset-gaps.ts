@@ -15,7 +15,10 @@ import { ignoreKafkaError } from '../../client/results.ts';
 import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { ErrorCode } from '../../common/protocol/error-codes.ts';
 import * as batch from '../../common/records/record-batch.ts';
+import { RecordCursor } from '../../common/records/record-cursor.ts';
 import type { Backlog } from './backlog.ts';
+
+const RECORD_SEARCH_BYTES = 256 * 1024;
 
 /** Fetches once from each leader. Results are keyed by `topic-partition`; a partition with an error is left out. */
 export async function fetchCommitted(
@@ -70,4 +73,26 @@ export function findGaps(
       onAborted?.(nextOffset - batch.recordCount(records, at), nextOffset);
   }
   return nextOffset;
+}
+
+/** The offset of the first record from a position on; undefined when one fetch finds none. */
+export async function findRecordOffset(
+  client: KafkaClient,
+  position: Omit<Backlog, 'endOffset'>,
+  timeoutMs: number,
+): Promise<number | undefined> {
+  const limits = { maxBytes: RECORD_SEARCH_BYTES, partitionMaxBytes: RECORD_SEARCH_BYTES, timeoutMs };
+  const [data] = (await fetchCommitted(client, [position], limits)).values();
+  if (!data?.records) return undefined;
+  const [filter, cursor] = [new BatchFilter(data.abortedTransactions ?? [], () => true), new RecordCursor()];
+  try {
+    for (const at of batch.batchesIn(data.records)) {
+      if (!filter.hasVisibleRecords(data.records, at)) continue;
+      cursor.open(data.records, at);
+      while (cursor.next()) if (cursor.offset >= position.offset) return cursor.offset;
+    }
+  } catch {
+    // A damaged batch has no known record.
+  }
+  return undefined;
 }

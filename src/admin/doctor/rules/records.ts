@@ -8,7 +8,9 @@ import { deletedUncommittedOf, missedRecordsOf } from '../../inspect/consumption
 import type { MissedRecords } from '../../inspect/consumption-types.ts';
 import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
-import { showRecordCommand } from '../../inspect/status/messages.ts';
+import { isRetryingRecord } from '../../inspect/status/libraries.ts';
+import { positionText, showRecordCommand } from '../../inspect/status/messages.ts';
+import { hasLag } from '../../inspect/status/offset-history.ts';
 import type { GroupEvidence } from '../../inspect/status/types.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
 import { type Rule, rule } from '../rule.ts';
@@ -136,6 +138,41 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
           evidence: [missedRangesText(lost)],
         };
       }
+    },
+  }),
+  // The status shows the record. A reset of a streams group would also delete its internal topics.
+  rule({
+    names: ['record-uncommitted'],
+    needs: ['groups', 'history'],
+    checkName: null,
+    excludedGroupTypes: ['share', 'streams'],
+    *findInGroup({ groupId, members }, { statuses, evidence, prefix }) {
+      const { kind, place } = statuses.get(groupId) ?? {};
+      if (!place) return;
+      const { topic, partition } = place;
+      const { partitions = [], history } = evidence.find((it) => it.groupId === groupId) ?? {};
+      const entry = partitions.filter(hasLag).find((it) => it.topic === topic && it.partition === partition);
+      const offset = entry?.nextRecordOffset;
+      if (entry === undefined || offset === undefined || place.offset < entry.next || place.offset > offset) return;
+      const hasEnded = kind === 'crashing' || kind === 'dead' || kind === 'stopped';
+      if (
+        !hasEnded &&
+        !entry.fetchHistories.some((it) => it.repeatedOffset === entry.next && isRetryingRecord(entry, it))
+      )
+        return;
+      const later = entry.lag > 1 ? ' If it commits in batches, a later record may be the cause.' : '';
+      const isInactive =
+        kind !== 'crashing' && members.every(({ memberId }) => history?.removableIds?.includes(memberId));
+      const target = ['--topic', topic, '--partition', `${partition}`, '--to', `${offset + 1}`, '-y'];
+      yield {
+        severity: 'note',
+        about: { topic, partition },
+        sentence: `If the application of group ${nameText(groupId)} fails at ${positionText({ ...place, offset })}, fix it or skip that record.${later} After a skip, the group will never process the record. It stays in the topic for other groups.`,
+        ...suggest(
+          `To skip only that record${isInactive ? '' : ', stop the consumers and run this'}`,
+          subcommandLine(prefix, 'group', 'reset', groupId, ...target),
+        ),
+      };
     },
   }),
   // Records that a share group archived at the delivery count limit, although no member accepted or rejected them.

@@ -16,7 +16,7 @@ import { evictedWhileBusy, repeatedEvictions } from './evictions.ts';
 import { healthyStatus, REBALANCING, unknownStatus } from './healthy.ts';
 import { STATUS_LABELS } from './kinds.ts';
 import { fallingBehind } from './lag-growth.ts';
-import { crashLoopStatus, deadMemberStatus, rebalanceStorm } from './membership.ts';
+import { crashLoopStatus, deadMemberStatus, rebalanceStorm, withUncommittedRecord } from './membership.ts';
 import * as messages from './messages.ts';
 import {
   hasLag,
@@ -231,7 +231,8 @@ function emptyGroupStatus(
   const how = last?.closedMs !== null && last?.end?.kind === 'expired' ? 'died' : 'left';
   const lastMember =
     last && sinceMs !== null ? ` Its last member ${messages.clientText(last)} ${how} ${agoText(nowMs - sinceMs)}.` : '';
-  const [first] = lagging;
+  const oldestFirst = lagging.toSorted((a, b) => lagMsOf(b, nowMs) - lagMsOf(a, nowMs));
+  const [first] = oldestFirst;
   const { skipped, deleted } = consumptionTotalsOf(partitions).records;
   if (first === undefined)
     return {
@@ -278,7 +279,7 @@ function emptyGroupStatus(
   // Only a consumer group can be used without joining it, and only ottla sees such a consumer.
   const mayAssign = history === null && (groupType === 'classic' || groupType === 'consumer');
   const cause = mayAssign ? ' Its application is stopped, or it uses assign() and commits later.' : lastMember;
-  return {
+  const assessment: Assessment = {
     sinceMs,
     client,
     kind: 'stopped',
@@ -289,4 +290,5 @@ function emptyGroupStatus(
     evidence: [`in ${formatList(lagging, nameOfPartition)}`],
     ...messages.showRecordCommand(prefix, messages.positionOf(first)),
   };
+  return withUncommittedRecord(assessment, oldestFirst, [], evidence, prefix);
 }

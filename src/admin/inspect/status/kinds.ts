@@ -49,7 +49,7 @@ export interface StatusFields {
   readonly sinceMs: number | null;
   /** The client id that the status is about. */
   readonly client: string | null;
-  /** The partition and offset at which the group is stuck. */
+  /** The partition and offset at which the group is stuck, or at which its consumer has ended. */
   readonly place: RecordPosition | null;
   /** The topics that the problem concerns; empty when it concerns the whole group. */
   readonly topics: readonly string[];

@@ -7,7 +7,7 @@
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
-import type { MemberSession } from '../../../server/broker/operations.ts';
+import type { FetchHistoryView, MemberSession } from '../../../server/broker/operations.ts';
 import { mayHaveOwned } from '../consumption/histories.ts';
 import { agoText, type CommandPrefix, commandLine, formatList } from '../format.ts';
 import { suggest } from '../suggestion.ts';
@@ -29,6 +29,7 @@ import type { Assessment, GroupEvidence } from './types.ts';
 
 /** A rolling restart replaces every member. Without a member that stays, only this many restarts count as a storm. */
 const ROLLING_RESTARTS = 5;
+const LOOP_WINDOW_MS = 600_000;
 const STORM_QUIET_PERIOD_MS = 15_000;
 const SHORT_SESSION_MS = 60_000;
 /** Rebalances in a minute that no join or leave explains. A cooperative group needs up to three for each of those. */
@@ -41,21 +42,24 @@ function runsEndedAt(
   runs: readonly ConsumerRun[],
   { history, members, nowMs }: GroupEvidence,
 ): ConsumerRun[] {
-  const { next, fetchHistories } = partition;
+  const { offset } = messages.positionOf(partition);
   const sinceMs = Math.max(lastCommitMs(partition), oldestLagArrival(partition, nowMs).fromMs);
-  const served = fetchHistories.filter(({ firstOffset, sentOffset }) => firstOffset <= next && next < sentOffset);
+  // A fetch that still waits when its consumer ends gets records that nobody reads.
+  const hasReceived = (it: FetchHistoryView, endMs: number): boolean =>
+    it.firstOffset <= offset && offset < ((it.sentMs ?? 0) > endMs ? it.sentFromOffset : it.sentOffset);
   const memberRuns = runs.filter(
     ({ session, clientId, startMs, endMs }) =>
       session !== undefined &&
-      mayHaveOwned(session, partition) &&
-      served.some(
-        (fetchHistory) =>
-          fetchHistory.clientId === clientId && fetchHistory.firstMs <= endMs && fetchHistory.lastMs >= startMs,
+      // The assignment of a member that joined under an earlier coordinator is not recorded.
+      (session.joinedMs === null || mayHaveOwned(session, partition)) &&
+      partition.fetchHistories.some(
+        (it) => it.clientId === clientId && it.firstMs <= endMs && it.lastMs >= startMs && hasReceived(it, endMs),
       ),
   );
   // A consumer with assign() never joins, so each of its connections counts as a run.
   const committer = members.length === 0 && runs.length === 0 ? history?.committer : null;
-  const standaloneRuns = (committer ? served : []).flatMap(({ closedMs: endMs, firstMs: startMs, clientId, host }) =>
+  const served = partition.fetchHistories.filter((it) => hasReceived(it, it.closedMs ?? nowMs));
+  const standaloneRuns = served.flatMap(({ closedMs: endMs, firstMs: startMs, clientId, host }) =>
     endMs !== null && committer && isSameClient({ clientId, host }, committer)
       ? {
           clientId,
@@ -67,6 +71,37 @@ function runsEndedAt(
       : [],
   );
   return consecutiveRuns([...memberRuns, ...standaloneRuns].filter(({ endMs }) => endMs >= sinceMs));
+}
+
+/**
+ * The partitions whose next record a run has fetched and not committed, the most likely cause of a crash first. That is the one with the
+ * latest commit: the application progressed up to the bad record, and may never have reached the others.
+ */
+function uncommittedFetches(
+  lagging: readonly LaggingPartition[],
+  runs: readonly ConsumerRun[],
+  evidence: GroupEvidence,
+) {
+  return lagging
+    .map((partition) => ({ partition, restarts: runsEndedAt(partition, runs, evidence) }))
+    .filter(({ restarts }) => restarts.length > 0)
+    .sort((a, b) => b.restarts.length - a.restarts.length || lastCommitMs(b.partition) - lastCommitMs(a.partition));
+}
+
+/** Adds the record that an ended consumer has fetched and not committed, if there is one. */
+export function withUncommittedRecord(
+  assessment: Assessment,
+  lagging: readonly LaggingPartition[],
+  dead: readonly DeadMember[],
+  evidence: GroupEvidence,
+  prefix: CommandPrefix,
+): Assessment {
+  const suspects = uncommittedFetches(lagging, consumerRunsOf(evidence, dead), evidence).map((it) => it.partition);
+  const [suspect] = suspects;
+  if (suspect === undefined) return assessment;
+  const place = messages.positionOf(suspect);
+  const sentence = `${assessment.sentence} Its consumer fetched ${messages.positionText(place)} and did not commit it.${messages.otherSuspectsText(suspects, suspect)}`;
+  return { ...assessment, place, sentence, ...messages.showRecordCommand(prefix, place) };
 }
 
 /** How often an exited application fetched the next record, if it kept seeking back to it; otherwise 0. */
@@ -115,14 +150,11 @@ export function crashLoopStatus(
   prefix: CommandPrefix,
 ): Assessment | undefined {
   const { nowMs, partitions } = evidence;
-  const runs = consumerRunsOf(evidence, dead);
+  const runs = consumerRunsOf(evidence, dead).filter(({ endMs }) => nowMs - endMs < LOOP_WINDOW_MS);
   const lagging = partitions.filter(hasLag);
-  const loops = lagging
-    .map((partition) => ({ partition, restarts: runsEndedAt(partition, runs, evidence) }))
-    .filter(({ partition, restarts }) => isCrashLoop(partition, restarts, nowMs))
-    // Prefer the partition with the latest commit: the application progressed up to the bad record, and may never have
-    // reached the others.
-    .sort((a, b) => b.restarts.length - a.restarts.length || lastCommitMs(b.partition) - lastCommitMs(a.partition));
+  const loops = uncommittedFetches(lagging, runs, evidence).filter(({ partition, restarts }) =>
+    isCrashLoop(partition, restarts, nowMs),
+  );
   const [loop] = loops;
   const restarts =
     loop?.restarts ??
@@ -254,7 +286,7 @@ export function deadMemberStatus(
   const isRemovable = evidence.history?.removableIds?.includes(member.memberId);
   const groupArgs = groupId.startsWith('-') ? ['--', groupId] : [groupId];
   const expire = ['force', 'expire-member', '--member-id', member.memberId, ...groupArgs];
-  return {
+  const assessment: Assessment = {
     kind: 'dead',
     severity: 'warning',
     rule: 'member-dead',
@@ -272,4 +304,5 @@ export function deadMemberStatus(
       evidence.history?.allowsControl ? commandLine(prefix, ...expire) : null,
     ),
   };
+  return withUncommittedRecord(assessment, lagging, dead, evidence, prefix);
 }

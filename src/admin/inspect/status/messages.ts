@@ -16,8 +16,8 @@ export function clientText({ clientId }: { readonly clientId: string }): string 
   return clientId === '' ? 'a client without an id' : nameText(clientId);
 }
 
-export function positionOf({ topic, partition, next }: LaggingPartition): RecordPosition {
-  return { topic, partition, offset: next };
+export function positionOf({ topic, partition, next, nextRecordOffset }: LaggingPartition): RecordPosition {
+  return { topic, partition, offset: nextRecordOffset ?? next };
 }
 
 export function positionText(position: RecordPosition): string {

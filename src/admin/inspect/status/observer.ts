@@ -12,15 +12,15 @@ import { RecordCounter } from '../record-counter.ts';
 import { findRecordTimestamps } from '../record-times.ts';
 import { evidenceOf } from './evidence.ts';
 import { groupStatusOf, isFinishedConsoleGroup } from './group-status.ts';
-import { hasLag, oldestLagArrival } from './offset-history.ts';
+import { hasLag, type LaggingPartition, lastCommitMs, oldestLagArrival } from './offset-history.ts';
 import { withTransactions } from './open-transactions.ts';
 import { withRejections } from './rejections.ts';
 import { SampledHistory } from './samples.ts';
 import type { GroupEvidence, GroupStatus, PartitionEvidence } from './types.ts';
 
-/** The maximum number of record timestamps looked up per observation. */
-const MAX_TIMESTAMPS = 50;
-const MAX_CACHED_TIMESTAMPS = 5000;
+/** The maximum number of record timestamps, and of record offsets, looked up per observation. */
+const MAX_LOOKUPS = 50;
+const MAX_CACHED_LOOKUPS = 5000;
 const REQUEST_TIMEOUT_MS = 2000;
 
 export interface Observation<G> {
@@ -45,6 +45,17 @@ function readsTopics({ groupType, protocolType }: GroupInfo): boolean {
 const keyOf = (entry: PartitionEvidence): string =>
   `${nameOfPartition(entry)} ${entry.next} ${entry.commitHistory.at(-1)?.[0]}`;
 
+/** True when the next record was sent to a consumer that has since given up the partition, or has asked for the record again. */
+function mayHaveFailedAtNext(entry: LaggingPartition, state: string): boolean {
+  return entry.fetchHistories.some(
+    (it) =>
+      it.repeatedOffset === entry.next ||
+      (it.firstOffset <= entry.next &&
+        entry.next < it.sentOffset &&
+        (state === 'Empty' || (it.closedMs ?? -1) >= lastCommitMs(entry))),
+  );
+}
+
 export class GroupObserver {
   readonly counter: RecordCounter;
   /** True when the timeout may have cut short the last lookup of record ages and open transactions. */
@@ -53,6 +64,7 @@ export class GroupObserver {
   readonly #prefix: CommandPrefix;
   readonly #samples: SampledHistory;
   #timestamps = new Map<string, number>();
+  #recordOffsets = new Map<string, number>();
 
   constructor(source: DiagnosticsSource, prefix: CommandPrefix, { previous, counter }: SharedState = {}) {
     this.counter = counter ?? previous?.counter ?? new RecordCounter();
@@ -86,16 +98,17 @@ export class GroupObserver {
       return evidence.history === null ? this.#samples.add(evidence) : evidence;
     });
     const startMs = clock.monotonicMs();
-    const [times, withOpenTransactions = sampled] = await Promise.all([
+    const [times, offsets, withOpenTransactions = sampled] = await Promise.all([
       ignoreKafkaError(this.#timestampsOf(client, sampled, timeoutMs)),
+      this.#recordOffsetsOf(client, sampled, timeoutMs),
       ignoreKafkaError(withTransactions(client, sampled, { timeoutMs })),
     ]);
     this.hasTimedOut = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
     const evidence = await mapInSlices(clock, withOpenTransactions, (group) => ({
       ...group,
       partitions: group.partitions.map((entry) => {
-        const nextRecordMs = times?.get(keyOf(entry));
-        return nextRecordMs === undefined ? entry : { ...entry, nextRecordMs };
+        const [nextRecordMs = null, nextRecordOffset] = [times?.get(keyOf(entry)), offsets.get(keyOf(entry))];
+        return (nextRecordMs ?? nextRecordOffset) === undefined ? entry : { ...entry, nextRecordMs, nextRecordOffset };
       }),
     }));
     const finishedIds = new Set(evidence.filter(isFinishedConsoleGroup).map(({ groupId }) => groupId));
@@ -123,6 +136,27 @@ export class GroupObserver {
     });
   }
 
+  /** Finds each next record at which a consumer may have failed. Markers, aborted records or compaction gaps may lie before it. */
+  async #recordOffsetsOf(
+    client: KafkaClient,
+    groups: readonly GroupEvidence[],
+    timeoutMs: number,
+  ): Promise<ReadonlyMap<string, number>> {
+    if (this.#recordOffsets.size > MAX_CACHED_LOOKUPS) this.#recordOffsets = new Map();
+    const cache = this.#recordOffsets;
+    const unknown = groups.flatMap(({ partitions, state }) =>
+      partitions.filter(hasLag).filter((entry) => mayHaveFailedAtNext(entry, state) && !cache.has(keyOf(entry))),
+    );
+    await Promise.all(
+      unknown.slice(0, MAX_LOOKUPS).map(async (entry) => {
+        const { findRecordOffset } = await import('../offset-gaps.ts');
+        const offset = await findRecordOffset(client, { ...entry, offset: entry.next }, timeoutMs);
+        if (offset !== undefined) cache.set(keyOf(entry), offset);
+      }),
+    );
+    return cache;
+  }
+
   /** Finds the timestamp of each next record that is older than the history of its partition. */
   async #timestampsOf(
     client: KafkaClient,
@@ -130,12 +164,12 @@ export class GroupObserver {
     timeoutMs: number,
   ): Promise<ReadonlyMap<string, number>> {
     // Another observation may still use the old map.
-    if (this.#timestamps.size > MAX_CACHED_TIMESTAMPS) this.#timestamps = new Map();
+    if (this.#timestamps.size > MAX_CACHED_LOOKUPS) this.#timestamps = new Map();
     const cache = this.#timestamps;
     const old = groups.flatMap(({ partitions, nowMs }) =>
       partitions.filter(hasLag).filter((entry) => oldestLagArrival(entry, nowMs).fromMs === 0),
     );
-    const unknown = old.filter((entry) => !cache.has(keyOf(entry))).slice(0, MAX_TIMESTAMPS);
+    const unknown = old.filter((entry) => !cache.has(keyOf(entry))).slice(0, MAX_LOOKUPS);
     // Markers may lie before the first record.
     const positions = unknown.map((entry) => ({ ...entry, offset: entry.log.endOffset - entry.lag }));
     const times = await findRecordTimestamps(client, positions, timeoutMs);

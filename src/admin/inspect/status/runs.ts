@@ -5,7 +5,6 @@ import type { GroupEvidence, MemberEvidence } from './types.ts';
 
 /** This many consecutive exits are a crash loop. Fewer may be manual restarts. */
 export const MIN_LOOP_RUNS = 3;
-const LOOP_WINDOW_MS = 600_000;
 /** A loop is over when there was no exit for this long, or for three of its periods. */
 export const LOOP_QUIET_PERIOD_MS = 60_000;
 /** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
@@ -63,9 +62,9 @@ export function deadMembers({ history, members, partitions, nowMs }: GroupEviden
   });
 }
 
-/** The runs that have ended in the last ten minutes, with those of dead members. */
+/** The runs that have ended, with those of dead members. */
 export function consumerRunsOf({ history, nowMs }: GroupEvidence, dead: readonly DeadMember[]): ConsumerRun[] {
-  const runs = (history?.sessions ?? []).flatMap((session) => {
+  return (history?.sessions ?? []).flatMap((session) => {
     const { clientId, end, closedMs, joinedMs } = session;
     if (end === null && !dead.some((deadMember) => deadMember.session === session)) return [];
     const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
@@ -82,7 +81,6 @@ export function consumerRunsOf({ history, nowMs }: GroupEvidence, dead: readonly
       session,
     };
   });
-  return runs.filter(({ endMs }) => nowMs - endMs < LOOP_WINDOW_MS);
 }
 
 /** The longest sequence of non-overlapping runs. Members that exit concurrently are not a loop. */

@@ -45,6 +45,8 @@ export interface PartitionEvidence extends TopicPartition {
   readonly consumption?: PartitionConsumption;
   /** The timestamp of the record at `next`. It is only read when `endOffsetHistory` does not show its arrival. */
   readonly nextRecordMs: number | null;
+  /** The offset of the first record from `next` on. It is only read when a consumer may have failed at that record. */
+  readonly nextRecordOffset?: number | undefined;
   /** The recent changes of the committed offset, oldest first. */
   readonly commitHistory: readonly OffsetSample[];
   readonly isHistoryTruncated: boolean;

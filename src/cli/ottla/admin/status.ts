@@ -46,7 +46,7 @@ export function statusNotes(statuses: readonly GroupStatus[], io: CommandContext
   const omittedCount = problems.length - lines.length;
   if (omittedCount > 0)
     lines.push(`${pluralize(omittedCount, 'more group')} ${plural(omittedCount, 'has', 'have')} problems.\n`);
-  if (lines.length > 0) lines.push(hintText`For details and fixes, run: [[${suggestOnTarget(io, 'ottla doctor')}]]\n`);
+  if (lines.length > 0) lines.push(hintText`For details, run: [[${suggestOnTarget(io, 'ottla doctor')}]]\n`);
   return joinMessages([...lines, incompleteStatusNote(io)]);
 }
 

@@ -1,0 +1,143 @@
+/** Goal: after a crash, the doctor shows the record that was fetched and not committed, and a command that skips only that record. */
+import { expect, test } from 'vitest';
+import { RawProducer } from '../../support/raw-transactions.ts';
+import { skipTime } from '../../support/skip-time.ts';
+import { LONG_TIMEOUT } from '../../support/wait.ts';
+import { shop } from './application.ts';
+
+type Shop = Awaited<ReturnType<typeof shop>>;
+
+const LONG_POLL = { timeout: LONG_TIMEOUT.timeoutMs };
+
+/** Runs a suggested command, and returns its output. */
+async function paste(app: Shop, command: string | null | undefined): Promise<string> {
+  const { code, stdout, stderr } = await app.ottla(command?.replace(/^\S+ /, '') ?? 'no-command');
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+const skipOf = async (app: Shop) => (await app.findings()).find(({ rule }) => rule === 'record-uncommitted');
+const commitsOf = async (app: Shop): Promise<unknown[]> =>
+  (await app.group()).partitions.map(({ committed }: { committed: unknown }) => committed);
+
+/** The group has committed the first record of orders-1. The second is bad. */
+async function withBadRecord() {
+  const app = await shop({ orders: 2 });
+  await app.produce('orders', 1, 1);
+  await app.runOnce();
+  await app.kafka.produce(
+    'orders',
+    ['bad', 'good'].map((value) => ({ partition: 1, value })),
+  );
+  return app;
+}
+
+test.each([
+  ['leaves', 1, 0, 'group-without-members'],
+  ['leaves', 1, 3_600_000, 'group-without-members'],
+  ['leaves', 3, 0, 'member-crashes'],
+  ['is killed', 1, 20_000, 'member-dead'],
+])('a consumer that %s %i times, %i ms ago', async (exit, times, agoMs, rule) => {
+  const app = await withBadRecord();
+  for (let run = 0; run < times; run++) {
+    const consumer = await app.start();
+    if (exit === 'leaves') await consumer.leave();
+    else consumer.disconnect();
+  }
+  await app.produce('orders', 1, 0);
+  skipTime(agoMs);
+  await expect.poll(async () => (await app.findings())[0]?.rule, LONG_POLL).toBe(rule);
+  const [crash, skip] = await app.findings();
+  expect(await paste(app, crash?.command)).toBe('bad\n');
+  expect(skip?.sentence).toMatch(/orders-1 offset 1.* never process/);
+  await paste(app, skip?.command);
+  expect(await commitsOf(app)).toEqual([0, 2]);
+  expect(await skipOf(app)).toBeUndefined();
+});
+
+test('a consumer with assign() gets the command too', async () => {
+  const app = await shop();
+  await app.produce('orders', 3);
+  (await app.work(await app.start(['orders'], { protocol: 'assign' }), 1)).disconnect();
+  await expect.poll(() => skipOf(app), LONG_POLL).toBeDefined();
+  await paste(app, (await skipOf(app))?.command);
+  expect(await commitsOf(app)).toEqual([2]);
+});
+
+test('a member that has outlived a restart of the broker gets it too', async () => {
+  const app = await withBadRecord();
+  const consumer = await app.start([]);
+  await app.restart();
+  consumer.disconnect();
+  await consumer.own(app.partitions);
+  await consumer.leave();
+  expect((await skipOf(app))?.command).toContain('--partition 1 --to 2');
+});
+
+test('a running consumer that keeps retrying the record must be stopped first', async () => {
+  const app = await withBadRecord();
+  const consumer = await app.start();
+  for (let attempt = 0; attempt < 4; attempt++) {
+    await consumer.own([]);
+    await consumer.own(app.partitions);
+  }
+  await app.group();
+  skipTime(60_000);
+  await consumer.keepAlive();
+  expect(await skipOf(app)).toMatchObject({
+    commandPurpose: expect.stringContaining('stop the consumers'),
+    command: expect.stringContaining('--partition 1 --to 2'),
+  });
+});
+
+test('the first record is skipped although the group has no commit', async () => {
+  const app = await shop({ orders: 2 });
+  await app.produce('orders', 2, 1);
+  await (await app.start()).leave();
+  await paste(app, (await skipOf(app))?.command);
+  expect(await commitsOf(app)).toEqual([null, 1]);
+});
+
+test('of several fetched records, the one after the newest commit comes first, and the others are named', async () => {
+  const app = await shop({ orders: 2 });
+  for (const partition of [0, 1]) await app.produce('orders', 2, partition);
+  const consumer = await app.start();
+  await consumer.own(app.partitions.slice(1));
+  await (await app.work(consumer, 1)).leave();
+  expect((await skipOf(app))?.command).toContain('--partition 1 --to 2');
+  expect((await app.findings())[0]?.sentence).toContain('may also be at orders-0 offset 0');
+});
+
+test('markers and aborted records at the committed offset are not taken for the record', async () => {
+  const app = await shop();
+  const producer = await RawProducer.start(app.kafka.bootstrapServers, 'writer');
+  const transact = async (value: string, isCommitted: boolean): Promise<void> => {
+    await producer.untilWritten('orders', value);
+    await producer.end(isCommitted);
+    await producer.untilMarkersWritten();
+  };
+  await transact('aborted', false);
+  await (await app.start()).leave();
+  await transact('bad', true);
+  await transact('good', true);
+  // So far the consumer has fetched only offsets without a record.
+  expect(await skipOf(app)).toBeUndefined();
+  await (await app.start()).leave();
+  const [crash, skip] = await app.findings();
+  expect(await paste(app, crash?.command)).toBe('bad\n');
+  await paste(app, skip?.command);
+  expect(await paste(app, 'ottla consume orders --group shop --exit')).toBe('good\n');
+});
+
+test('a record that no consumer has fetched gets no such command, and no fix is promised', async () => {
+  const app = await shop({ orders: 2 });
+  await app.runOnce();
+  await app.produce('orders', 1, 1);
+  await app.group();
+  skipTime(30_000);
+  await app.produce('orders', 1, 0);
+  // The oldest record is shown instead.
+  expect((await app.findings()).map(({ command }) => command)).toEqual([expect.stringContaining('--partition 1 ')]);
+  const { stdout, stderr } = await app.ottla('groups');
+  expect(stdout + stderr).toMatch(/For details, run: ottla doctor/);
+});
