@@ -255,6 +255,8 @@ export interface ClientsEvent {
   readonly silentBrokers: readonly number[];
   /** The number of connections that are not listed, because there are too many. */
   readonly more: number;
+  /** Set while a broker has yet to report its clients. */
+  readonly isLoading?: true | undefined;
 }
 
 /** A JSON value. */

@@ -20,6 +20,8 @@ export interface ClientsSnapshot {
   /** The reason why `lagSnapshot` is missing or stale. */
   readonly error: unknown;
   readonly unresponsiveBrokers: readonly number[];
+  /** True while the first list of a broker's connections is on its way. */
+  readonly isLoading: boolean;
 }
 
 const collectors = new WeakMap<WebUiContext, ClientCollector>();
@@ -63,7 +65,10 @@ export class ClientCollector {
   async collect(): Promise<ClientsSnapshot> {
     const [lagSnapshot, ...responses] = await Promise.all([
       this.#lagSnapshot.get(),
-      ...[...this.#sources()].map(async ([nodeId, source]) => ({ nodeId, brokerConnections: await source.get() })),
+      ...[...this.#sources()].map(async ([nodeId, source]) => {
+        const found = await source.get();
+        return { nodeId, brokerConnections: found === undefined && source.error !== undefined ? null : found };
+      }),
     ]);
     const connections = responses.flatMap(({ brokerConnections }) => brokerConnections ?? []);
     const groups = lagSnapshot?.groups ?? [];
@@ -75,7 +80,8 @@ export class ClientCollector {
     const unresponsiveBrokers = responses.flatMap(({ nodeId, brokerConnections }) =>
       brokerConnections === null ? nodeId : [],
     );
-    return { connections, applications, lagSnapshot, error: this.#lagSnapshot.error, unresponsiveBrokers };
+    const isLoading = responses.some(({ brokerConnections }) => brokerConnections === undefined);
+    return { connections, applications, lagSnapshot, error: this.#lagSnapshot.error, unresponsiveBrokers, isLoading };
   }
 
   #sources(): ReadonlyMap<number, RefreshingCache<readonly ObservedConnection[] | null>> {

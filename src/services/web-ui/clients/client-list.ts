@@ -22,7 +22,12 @@ function instanceOf({ process, host }: ObservedConnection): string {
 }
 
 /** The applications with their open connections: those with errors first, then by name, ottla's own last. */
-export function listClients({ applications, connections, unresponsiveBrokers }: ClientsSnapshot): ClientsEvent {
+export function listClients({
+  applications,
+  connections,
+  unresponsiveBrokers,
+  isLoading,
+}: ClientsSnapshot): ClientsEvent {
   const entries = applications.map(({ id, name, groups, clients }): Entry => {
     const open = clients.filter(({ isClosed }) => !isClosed);
     // Consumers read on one connection and talk to the coordinator on another one.
@@ -60,5 +65,11 @@ export function listClients({ applications, connections, unresponsiveBrokers }: 
     }));
     return references.length === 0 ? [] : [{ ...entry, connections: references }];
   });
-  return { clients: listed, applications: summaries, more: total - listed.length, silentBrokers: unresponsiveBrokers };
+  return {
+    clients: listed,
+    applications: summaries,
+    more: total - listed.length,
+    silentBrokers: unresponsiveBrokers,
+    isLoading: isLoading || undefined,
+  };
 }

@@ -210,12 +210,14 @@ export const flowRoutes: RouteFactory = (context) => {
   return [{ method: 'GET', path: '/_/flow/live', handle }];
 };
 
-/** null until topics and groups are known. */
+/** null until topics, groups and clients are known. */
 async function readFlow(context: WebUiContext): Promise<FlowEvent | null> {
-  const { applications, lagSnapshot, error, unresponsiveBrokers } = await ClientCollector.of(context).collect();
+  const { applications, lagSnapshot, error, unresponsiveBrokers, isLoading } =
+    await ClientCollector.of(context).collect();
   // A broker still knows its clients while a coordinator or a leader is gone.
   if (error !== undefined && (context.broker === undefined || lagSnapshot === undefined)) throw error;
-  if (lagSnapshot === undefined) return null;
+  // Without its clients, a busy topic would look unused.
+  if (lagSnapshot === undefined || isLoading) return null;
   const faults = context.localBroker?.operations.faults() ?? [];
   const graph = await runStepsInSlices(graphOf(applications, lagSnapshot, faults), context.clock);
   return { ...graph, silentBrokers: unresponsiveBrokers, isOutdated: error !== undefined };

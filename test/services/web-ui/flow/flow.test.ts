@@ -1,7 +1,9 @@
 /** Goal: the flow has each writer and reader with its rate and lag, and tells what is stuck and what a fault can hit. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/common/base/clock.ts';
+import type { ClientsEvent } from '../../../../src/services/web-ui/api.ts';
 import type { ConnectionsResponse } from '../../../../src/services/web-ui/clients/api.ts';
+import { ConnectionTracker } from '../../../../src/services/web-ui/clients/connection-tracker.ts';
 import type { FlowEvent } from '../../../../src/services/web-ui/flow/api.ts';
 import { brokers } from '../../../server/broker/harness.ts';
 import { createKafka } from '../../../support/kafkajs.ts';
@@ -65,6 +67,28 @@ test('a consumer without a group has a lag, a writer has a rate, and a fault mar
   ]);
   await broker.produce('orders', ['b', 'c']);
   await flowWith((flow) => flow.edges[1]?.lag === (edges[1]?.lag ?? Number.NaN) + 2);
+});
+
+test('the flow and the list of clients are loading while the connections are not known', async () => {
+  const broker = await start({ page: true, topics: ['orders'] });
+  await produceBatch(await connect(broker), 'orders', 0, ['a']);
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  const { poll } = ConnectionTracker.prototype;
+  const spy = vi.spyOn(ConnectionTracker.prototype, 'poll').mockImplementation(function (this: ConnectionTracker, tap) {
+    return released.then(() => poll.call(this, tap));
+  });
+  onTestFinished(() => spy.mockRestore());
+  const [flow, clients] = await Promise.all([
+    EventReader.open(`${broker.url}/_/flow/live`),
+    EventReader.open(`${broker.url}/_/clients/live`),
+  ]);
+  expect([await flow.next('flow'), (await clients.next<ClientsEvent>('clients')).isLoading]).toEqual([null, true]);
+  release();
+  expect(await flow.next('flow')).toMatchObject({ edges: [{ kind: 'write', topic: 'orders' }] });
+  await Promise.all([flow.close(), clients.close()]);
 });
 
 test('a client is not called idle before its rate is measured', async () => {

@@ -1,6 +1,10 @@
-/** Goal: the picture of the flow folds only boxes that would look the same, and its problems are counted as the doctor does. */
+/** Goal: the picture of the flow folds only boxes that would look the same, and its summary agrees with it and with the doctor. */
 import { expect, test } from 'vitest';
-import { buildFlowGraph, severityCounts } from '../../../../src/services/web-ui/app/screens/flow/graph.ts';
+import {
+  buildFlowGraph,
+  healthySummaryOf,
+  severityCounts,
+} from '../../../../src/services/web-ui/app/screens/flow/graph.ts';
 import type { FlowEdge, FlowEvent } from '../../../../src/services/web-ui/flow/api.ts';
 
 /** The names in each box of applications that all read one topic. */
@@ -67,4 +71,42 @@ test('stuck groups are counted once each, by severity', () => {
   const stuck = [edge('a', 'x', 'warning'), edge('a', 'y', 'warning'), edge('b', 'x', 'warning')];
   expect(severityCounts(stuck)).toBe('2 warnings');
   expect(severityCounts([...stuck, edge('c', 'x', 'problem')])).toBe('1 problem, 2 warnings');
+});
+
+const TOPIC = { partitionCount: 1, recordCount: 9, recordsPerSecond: 0, offline: 0, isInternal: false, faults: [] };
+
+/** An application reads `orders` and an internal topic, and two runs of a tool have written to `orders`. */
+function summarize(internalEdge: Partial<FlowEdge>, changes: Partial<FlowEvent> = {}, text = '') {
+  const application = { groups: [], clientIds: [], programs: [], isConnected: false, instanceCount: 0, faults: [] };
+  const flow: FlowEvent = {
+    topics: ['orders', 'state'].map((name) => ({ ...TOPIC, name, isInternal: name === 'state' })),
+    applications: ['shop', 'tool1', 'tool2'].map((id) => ({ ...application, id, name: id.slice(0, 4) })),
+    edges: [
+      { ...EDGE, kind: 'read', application: 'shop', topic: 'orders' },
+      { ...EDGE, kind: 'read', application: 'shop', topic: 'state', ...internalEdge },
+      { ...EDGE, kind: 'write', application: 'tool1', topic: 'orders' },
+      { ...EDGE, kind: 'write', application: 'tool2', topic: 'orders' },
+    ],
+    ...{ faults: [], silentBrokers: [], isOutdated: false, ...changes },
+  };
+  const graph = buildFlowGraph(flow, { text, withInternal: false, expandedIds: [] });
+  const topics = graph.subgraphs.flatMap(({ boxes }) => boxes.flatMap((box) => box.topics.map(({ name }) => name)));
+  return { summary: healthySummaryOf(flow, graph), topics };
+}
+
+test('the summary counts what the graph shows', () => {
+  expect(summarize({})).toEqual({ summary: '2 applications, 1 topic, no consumer problems', topics: ['orders'] });
+  expect(summarize({}, {}, 'nothing').summary).toMatch(/^0 applications, 0 topics/);
+});
+
+test.each<[string, Partial<FlowEdge>]>([
+  ['stalled', { stuck: 'stalled' }],
+  ['falling behind', { verdict: { kind: 'falling-behind', severity: 'warning', label: '', sentence: '', lagMs: 0 } }],
+])('a consumer that is %s is in the graph, and the summary does not deny it', (_, edge) => {
+  expect(summarize(edge)).toEqual({ summary: undefined, topics: ['orders', 'state'] });
+});
+
+test('the summary denies no offline partition or fault', () => {
+  expect(summarize({}, { topics: [{ ...TOPIC, name: 'orders', offline: 1 }] }).summary).toBeUndefined();
+  expect(summarize({}, { faults: [{ id: 1, description: 'delay Fetch' }] }).summary).toBeUndefined();
 });

@@ -67,7 +67,7 @@ function ClientList({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.El
         {found.map(({ application, connections }) => (
           <Application key={application.id} application={application} clients={connections} serverInfo={serverInfo} />
         ))}
-        {latest === undefined ? (
+        {latest === undefined || latest.isLoading ? (
           <Loading />
         ) : (
           found.length === 0 && <NoClients serverInfo={serverInfo} isEmpty={text === ''} />

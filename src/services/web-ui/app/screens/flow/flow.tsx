@@ -12,7 +12,15 @@ import { moveFocus, useKeys } from '../../keys.ts';
 import { pathTo, query, setQuery } from '../../route.ts';
 import { useLatestEvent } from '../../server.ts';
 import { EdgeTable } from './edge-table.tsx';
-import { buildFlowGraph, hasProblem, isUnhealthy, type Subgraph, severityCounts } from './graph.ts';
+import {
+  buildFlowGraph,
+  hasProblem,
+  healthySummaryOf,
+  isSlow,
+  isUnhealthy,
+  type Subgraph,
+  severityCounts,
+} from './graph.ts';
 import { Arrowheads, SubgraphView } from './subgraph-view.tsx';
 
 const INITIAL_SUBGRAPHS = 12;
@@ -60,12 +68,15 @@ function Content({
 }): JSX.Element {
   const text = filterText().trim();
   const view = { text, withInternal: query.value.has('internal'), expandedIds: query.value.getAll('open') };
-  const { subgraphs, unused } = buildFlowGraph(flow, view);
+  const graph = buildFlowGraph(flow, view);
+  const { subgraphs, unused } = graph;
   const { silentBrokers: unresponsiveBrokers } = flow;
   const edges = subgraphs.flatMap(({ arrows }) => arrows.flatMap((arrow) => arrow.edges));
   return (
     <>
-      {flow.edges.length + flow.faults.length > 0 && <Status flow={flow} />}
+      {flow.edges.length + flow.faults.length > 0 && (
+        <Status flow={flow} healthySummary={healthySummaryOf(flow, graph)} />
+      )}
       {subgraphs.length > 0 &&
         (isTable ? <EdgeTable flow={flow} edges={edges} /> : <SubgraphList subgraphs={subgraphs} />)}
       {subgraphs.length === 0 && text === '' && <NoFlow serverInfo={serverInfo} />}
@@ -95,24 +106,26 @@ function Content({
 }
 
 /** One line that names the problem. Its height is fixed, so that the graph does not shift. */
-function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
+function Status({
+  flow,
+  healthySummary,
+}: {
+  readonly flow: FlowEvent;
+  readonly healthySummary: string | undefined;
+}): JSX.Element {
   const stoppedRank = ({ verdict: status }: FlowEvent['edges'][number]): number => Number(status?.kind === 'stopped');
   const stuck = flow.edges
     .filter((edge) => edge.stuck !== null)
     .sort((a, b) => stoppedRank(a) - stoppedRank(b) || a.recordsPerSecond - b.recordsPerSecond);
-  const slow = flow.edges.filter(({ verdict: status }) => status?.kind === 'falling-behind');
+  const slow = [...new Map(flow.edges.filter(isSlow).map((edge) => [edge.group, edge])).values()];
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
   const stuckCount = new Set(stuck.map(({ group, application }) => group ?? application)).size;
   const name = flow.applications.find(({ id }) => id === first?.application)?.name ?? '';
-  const topicCount = new Set(flow.edges.map(({ topic }) => topic)).size;
   return (
     <p class="flow-status" role="status">
-      {first === undefined ? (
-        <span class="faint">
-          {pluralize(flow.applications.length, 'application')}, {pluralize(topicCount, 'topic')}, no consumer problems
-        </span>
-      ) : (
+      {healthySummary !== undefined && <span class="faint">{healthySummary}</span>}
+      {first !== undefined && (
         <a
           class="problem"
           href={

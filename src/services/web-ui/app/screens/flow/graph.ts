@@ -43,7 +43,16 @@ export interface FlowGraph {
   readonly unused: readonly FlowTopic[];
 }
 
-export const isUnhealthy = ({ stuck, faults }: FlowEdge): boolean => stuck !== null || faults.length > 0;
+export const isSlow = ({ verdict: status }: FlowEdge): boolean => status?.kind === 'falling-behind';
+export const isUnhealthy = (edge: FlowEdge): boolean => edge.stuck !== null || isSlow(edge) || edge.faults.length > 0;
+
+/** The counts of what a graph shows, such as `2 applications, 3 topics, no consumer problems`; undefined when the flow has a problem. */
+export function healthySummaryOf({ edges, topics, faults }: FlowEvent, { subgraphs }: FlowGraph): string | undefined {
+  if (edges.some(isUnhealthy) || topics.some(({ offline }) => offline > 0) || faults.length > 0) return undefined;
+  const boxes = subgraphs.flatMap((subgraph) => subgraph.boxes);
+  const countOf = (kind: 'applications' | 'topics'): number => boxes.reduce((sum, box) => sum + box[kind].length, 0);
+  return `${pluralize(countOf('applications'), 'application')}, ${pluralize(countOf('topics'), 'topic')}, no consumer problems`;
+}
 
 /** Counts stuck edges as the doctor counts findings, by severity and each group once: `1 problem, 2 warnings`. */
 export function severityCounts(stuck: readonly FlowEdge[]): string {
@@ -125,9 +134,7 @@ function collapse(
 ): Subgraph {
   const signatures = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
-    const reasons = [
-      ...new Set(edges.map(({ stuck, verdict: status }) => stuck ?? status?.kind === 'falling-behind')),
-    ].sort();
+    const reasons = [...new Set(edges.map((edge) => edge.stuck ?? isSlow(edge)))].sort();
     const state = JSON.stringify([reasons, edges.some(({ faults }) => faults.length > 0)]);
     getOrInsert(signatures, from, () => new Set()).add(`to ${to} ${state}`);
     getOrInsert(signatures, to, () => new Set()).add(`from ${from} ${state}`);

@@ -2,7 +2,7 @@
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
 import type { FlowApplication, FlowEdge, FlowTopic } from '../../../flow/api.ts';
 import { pathTo } from '../../route.ts';
-import type { FlowBox } from './graph.ts';
+import { type FlowBox, isSlow } from './graph.ts';
 
 /** The labels of group statuses whose released `kind` is not the usual term. Other kinds are their own label. */
 const STATUS_LABELS: Readonly<Record<string, string>> = { standing: 'stalled', held: 'blocked' };
@@ -96,7 +96,7 @@ export function labelOf(edges: readonly FlowEdge[]): string[] {
   const total = `${edges.some(({ isLagEstimate }) => isLagEstimate) ? '~' : ''}${compactNumber(sum(lags, Number))}`;
   const lag = lags.length === 0 ? [] : [`${lags.length > 1 ? 'Σ ' : ''}lag ${total}`];
   if (edges.some(({ holdsReaders: blocksConsumers }) => blocksConsumers)) return ['open', 'transaction'];
-  const isBehind = edges.some(({ verdict: status }) => status?.kind === 'falling-behind');
+  const isBehind = edges.some(isSlow);
   // A consumer without a group has no status, and can only be stalled.
   const kinds = edges.flatMap(({ stuck, verdict: status }) => (stuck === null ? [] : (status?.kind ?? 'standing')));
   const states = new Set(kinds.map((kind) => STATUS_LABELS[kind] ?? kind));

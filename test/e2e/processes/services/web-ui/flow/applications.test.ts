@@ -165,6 +165,7 @@ test('the instances of an application are told apart by their process, else by t
   );
   const applications = findApplications(connections, [], new Map());
   const list = listClients({
+    isLoading: false,
     applications,
     connections,
     lagSnapshot: undefined,
