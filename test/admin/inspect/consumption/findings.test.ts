@@ -143,7 +143,7 @@ test.each([
     await runOnce(groupId, 'earliest', commits);
     // An application that ends before its first commit leaves a lag.
     const lag = expect.stringMatching(new RegExp(`^warning group-without-members: Group ${groupId} .*Lag: 3`));
-    expect(await shown()).toEqual(commits ? [] : [lag]);
+    expect(await shown()).toEqual(commits ? [] : [lag, expect.stringMatching(/^note record-uncommitted: /)]);
   }
 });
 
