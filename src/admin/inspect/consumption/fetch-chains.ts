@@ -179,15 +179,20 @@ export function unprovenOffsets(
   const isActive = (chain: FetchChain): boolean => lastActiveMs(chain) >= beforeMs && chain.first.firstMs <= lastMs;
   const unjoined = chains.filter((it) => it.members.length === 0 && it.first.clientId === clientId && isActive(it));
   const own = memberId === '' ? unjoined : matching;
-  const isReconnect = (chain: FetchChain): boolean =>
-    (connectedMs === 0 && beforeOffset !== null) ||
-    (connectedMs < completeSinceMs && completeSinceMs <= chain.first.firstMs) ||
-    own.some((it) => it.first.firstMs < chain.first.firstMs && !areConcurrent(it, chain));
-  const isShared = (chain: FetchChain): boolean =>
-    isActive(chain) && unjoined.some((it) => it.first !== chain.first && areConcurrent(chain, it));
-  const reconnects = own.filter(isReconnect);
-  const lostOffset = memberId !== '' && connectedMs > 0 ? 0 : completeFromOffset;
-  const endOffset = reconnects.some(isShared) ? Number.POSITIVE_INFINITY : lostOffset;
+  // A client outside the group may have connected at any time.
+  const sinceMs = memberId === '' ? 0 : connectedMs;
+  const reconnects = own.filter(
+    (chain) =>
+      (connectedMs === 0 && beforeOffset !== null) ||
+      (sinceMs < completeSinceMs && completeSinceMs <= chain.first.firstMs) ||
+      own.some((it) => it.first.firstMs < chain.first.firstMs && !areConcurrent(it, chain)),
+  );
+  const shared = reconnects.filter(isActive).flatMap((chain) => {
+    const others = unjoined.filter((it) => it.first !== chain.first && areConcurrent(chain, it));
+    return others.flatMap((it) => (takesOver(chain, it) || takesOver(it, chain) ? [] : [chain, it]));
+  });
+  const lostOffset = sinceMs > 0 ? 0 : completeFromOffset;
+  const endOffset = shared.flatMap((it) => it.deliveries).reduce((end, it) => Math.max(end, it.endOffset), lostOffset);
   if (Number.isFinite(lastMs)) return offsetRange(0, endOffset);
   // After the commit, the doubt is limited to the offset at which a new connection began, so that it adds no lag.
   const starts = reconnects

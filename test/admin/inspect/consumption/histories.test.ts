@@ -65,6 +65,7 @@ test.each([
   ['the uncommitted start of a consumer with assign() that has ended is lag', 630060170],
   ['a compacted offset in a deleted fetch counts like the records around it', 660030166],
   ["after a restart, a twin that resumes at the commit does not turn a member's seek into read records", 186627842],
+  ['after a restart, a twin that begins at the log start is not taken for a consumer with assign()', 550000034],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */

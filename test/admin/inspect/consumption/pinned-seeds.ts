@@ -11,7 +11,7 @@ export const REGRESSION_SEEDS = [
 ];
 
 /** In these histories, the records that a consumer passes after a reconnect are unknown, as the manual allows. */
-const UNKNOWN_AFTER_RECONNECT = [53, 560, 770135, 8000254, 9000012, 190726259, 305588988, 418230002, 937165416];
+const UNKNOWN_AFTER_RECONNECT = [53, 560, 770135, 8000254, 9000012, 305588988, 418230002, 937165416];
 
 export function isPinned(seed: number): boolean {
   return seed < DEFAULT_SEED_COUNT || (REGRESSION_SEEDS.includes(seed) && !UNKNOWN_AFTER_RECONNECT.includes(seed));

@@ -7,8 +7,11 @@ import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
 import { CONFIG, checkHistory } from '../../../../admin/inspect/consumption/oracle.ts';
 import { seedsOf } from '../../../../support/seeds.ts';
 
-/** A twin connects to a new leader before the member does; a reset passes the fetches of a forgotten committer. */
-const REGRESSION_SEEDS = [874302614, 875000075];
+/**
+ * A twin connects to a new leader before the member does; a reset passes the fetches of a forgotten committer; members hand over a
+ * partition before their coordinator moves.
+ */
+const REGRESSION_SEEDS = [874302614, 875000075, 540000011];
 
 let kafka: RunningCluster;
 beforeAll(async () => {
