@@ -118,7 +118,7 @@ function sentToGroup(history: PartitionHistory, { lastMs }: { lastMs: number }):
   const { beforeOffset = null, firstMs: historyMs = 0 } = (restoredMembers.length === 0 && series[0]) || {};
   const mayBeOwn = ({ clientId, firstMs, firstOffset, closedMs }: FetchChain['first']): boolean =>
     clientIds.has(clientId) ||
-    restoredMembers.some((it) => it.clientId === clientId && it.end !== null && firstMs <= it.end.timeMs) ||
+    restoredMembers.some((it) => it.clientId === clientId && firstMs <= (it.end?.timeMs ?? lastMs)) ||
     (beforeOffset !== null && firstOffset <= beforeOffset && closedMs !== null && closedMs <= historyMs);
   const unjoined = chains.filter(
     ({ members, first }) => members.length === 0 && first.firstMs <= lastMs && mayBeOwn(first),

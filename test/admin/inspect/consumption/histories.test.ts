@@ -66,6 +66,7 @@ test.each([
   ['a compacted offset in a deleted fetch counts like the records around it', 660030166],
   ["after a restart, a twin that resumes at the commit does not turn a member's seek into read records", 186627842],
   ['after a restart, a twin that begins at the log start is not taken for a consumer with assign()', 550000034],
+  ['records that a restored member handed over without a commit are not skipped', 71000303],
 ])('%s', (_, seed) => play(seed));
 
 /** In these healthy histories, a member reconnects after the last rebalance. */
