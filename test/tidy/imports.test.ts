@@ -18,7 +18,7 @@ test('no import breaks a rule', () => {
   expect(broken.map((edge) => `${edge.from} imports ${edge.to}: ${violationOf(edge)}`)).toEqual([]);
 });
 
-const WITHOUT_CYCLES = ['cli', 'local/compose'];
+const WITHOUT_CYCLES = ['cli', 'local/compose', 'admin/inspect'];
 
 test.each(WITHOUT_CYCLES)('no directories of %s import each other', (parent) => {
   const imports = IMPORTS.filter(({ from }) => isBelow(from, parent));
