@@ -1,9 +1,12 @@
 /** Goal: the projects without diagnostics really have none, and neither requests nor the test API's probes need them. */
 import { expect, test } from 'vitest';
+import { ErrorCode } from '../../../src/common/protocol/error-codes.ts';
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from '../../../src/common/protocol/messages/10-find-coordinator.ts';
+import { joinGroupRequest, joinGroupResponse } from '../../../src/common/protocol/messages/11-join-group.ts';
+import { heartbeatRequest, heartbeatResponse } from '../../../src/common/protocol/messages/12-heartbeat.ts';
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
@@ -17,7 +20,9 @@ import { clusters } from './cluster-harness.ts';
 const cluster = clusters();
 
 async function withTopic() {
-  const node = await (await cluster.plan([{ id: 1, roles: 'broker,controller' }])).start(1);
+  const node = await (
+    await cluster.plan([{ id: 1, roles: 'broker,controller', properties: { 'group.initial.rebalance.delay.ms': '0' } }])
+  ).start(1);
   const connection = await cluster.connect(node);
   await new QuotaClient(connection, 'app').create(0, { t: 1 });
   await until('the topic has a leader', () => node.view.replica('t', 0)?.leadership);
@@ -67,4 +72,38 @@ test('a stale member can be probed only while it sends heartbeats on an open con
   connection.close();
   await until('the connection is closed', () => node.view.connections().length === 0);
   expect(status()).toBe('unpolled');
+});
+
+test('a classic member counts as alive after its join, while it waits in a rebalance, and when it is told of one', async () => {
+  const { node, connection: first } = await withTopic();
+  const second = await cluster.connect(node);
+  const join = (connection: typeof first, memberId = '') =>
+    connection.send(joinGroupRequest, joinGroupResponse, 3, {
+      ...{ groupId: 'g', memberId, sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 },
+      ...{ protocolType: 'test', protocols: [{ name: 'p', metadata: Buffer.alloc(0) }] },
+    });
+  const groupState = () => node.internals.groups.runtime.stateFor('g').groups.get('g')?.state;
+  await first.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g' });
+  const leader = await until('the first has joined', async () => (await join(first)).memberId || false);
+  const joining = join(second);
+  await until('it rebalances', () => groupState() === 'PreparingRebalance');
+  await join(first, leader);
+  const { memberId: follower, generationId } = await joining;
+  const stale = { groupId: 'g', startingIds: [], areEvicted: false, topics: [], logs: [] };
+  node.operations.markMembersStale({ ...stale, memberIds: [leader, follower] });
+  // One of two members cannot be probed, so one that is alive is `unaskable`.
+  const statuses = () =>
+    [leader, follower].map(
+      (id) => node.operations.findSuspectMembers({ groupId: 'g', memberIds: [id], probeWindowMs: 0 })?.pollStatus,
+    );
+  expect(statuses()).toEqual(['unaskable', 'unaskable']);
+  skipTime(15_000);
+  await node.operations.rebalance('g');
+  const waiting = join(first, leader);
+  await until('the join has arrived', () => statuses()[0] === 'unaskable');
+  expect(statuses()).toEqual(['unaskable', 'unpolled']);
+  const request = { groupId: 'g', memberId: follower, generationId };
+  const { errorCode } = await second.send(heartbeatRequest, heartbeatResponse, 3, request);
+  expect([errorCode, statuses()[1]]).toEqual([ErrorCode.REBALANCE_IN_PROGRESS, 'unaskable']);
+  await Promise.all([waiting, join(second, follower)]);
 });

@@ -17,7 +17,7 @@ export class RecentHeartbeats {
     this.#clock = clock;
   }
 
-  /** Records a heartbeat or a completed join of a member. */
+  /** Records a member's heartbeat, or the start or the end of its join. */
   record(groupId: string, memberId: string, connection: Connection): void {
     const timeMs = this.#clock.monotonicMs();
     this.#last.set(`${groupId} ${memberId}`, { connection, timeMs });

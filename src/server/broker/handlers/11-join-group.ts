@@ -23,12 +23,16 @@ export const joinGroup = defineHandler({
     const { groupId } = request;
     context.connection.groupId = groupId;
     services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
+    let isWaiting = true;
     services.groups.joinGroup(request, context, (response) => {
+      isWaiting = false;
       if (response.memberId) context.connection.memberId = response.memberId;
       if (!response.errorCode) services.heartbeats.record(groupId, response.memberId ?? '', context.connection);
       services.diagnostics.onHeartbeat(groupId, response.memberId ?? '', context.connection, false);
       reply(response);
     });
+    // A member sends no heartbeats while it waits for the others.
+    if (isWaiting) services.heartbeats.record(groupId, request.memberId, context.connection);
     services.diagnostics.onJoinRequest(groupId, request.memberId, context.connection);
   },
   errorResponse: (error, _request, { apiVersion }) => ({
