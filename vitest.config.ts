@@ -23,7 +23,7 @@ const WITHOUT_DIAGNOSTICS = IS_FULL_RUN
   ? [
       'test/server/broker/*.test.ts',
       'test/server/broker/{listeners,quotas,requests,share}/*.test.ts',
-      'test/server/broker/tls/handshakes.test.ts',
+      'test/server/broker/tls/{handshakes,listeners,sha1}.test.ts',
       'test/server/group-coordinator/**/*.test.ts',
       'test/server/share/state/brokers.test.ts',
     ]

@@ -11,6 +11,7 @@ import { KafkaClient } from '../../../../src/client/client.ts';
 import { exceptionName } from '../../../../src/common/network/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../../src/common/protocol/messages/03-metadata.ts';
 import { DAY_MS } from '../../../../src/common/security/certificates/certificates.ts';
+import { hasDiagnostics } from '../../../support/listener-modes.ts';
 import { connectTo, produceBatch, readAll } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
 import { authority, certified, otherAuthority, serverKey, showing, stores, tlsBrokers } from './harness.ts';
@@ -74,6 +75,7 @@ describe.each(VERSIONS)('with %s', (maxVersion) => {
     for (const options of [{}, showing(stranger), showing(expired)]) {
       await expect(connectTls(broker, { maxVersion, ...options })).rejects.toThrow();
     }
+    if (!hasDiagnostics()) return;
     await until('all three are logged', () => log.with(' presents ').length === 3);
     expect(log.with(' presents ')).toEqual([
       expect.stringContaining('presents no certificate, but this listener requires one'),
@@ -145,6 +147,7 @@ test('versions and cipher suites are those of the configs, with the names that J
   expect((await connectTls(old.broker)).socket.getCipher().standardName).toBe(suite);
   const modern = await start({ 'ssl.enabled.protocols': 'TLSv1.3' });
   await expect(connectTls(modern.broker, { maxVersion: 'TLSv1.2' })).rejects.toThrow('protocol version');
+  if (!hasDiagnostics()) return;
   await until(
     'it is logged',
     () => modern.log.with('no version of TLS that ssl.enabled.protocols allows').length === 1,
@@ -168,6 +171,7 @@ test('a client without TLS is told so in the log, once for many attempts', async
     connection.socket.removeAllListeners('data').resume();
     await expect(connection.send(metadataRequest, metadataResponse, 9, { topics: [] })).rejects.toThrow('closed');
   }
+  if (!hasDiagnostics()) return;
   const message =
     'a client at 127.0.0.1 does not use TLS, but this listener is SSL; set security.protocol=SSL (ssl: true) in the client';
   expect(broker.internals.diagnostics.problems.all()).toMatchObject([{ kind: 'tls-client', message, count: 3 }]);

@@ -12,6 +12,7 @@ import { listenOn } from '../../../../src/common/base/system/listen.ts';
 import { clientTlsOf } from '../../../../src/common/network/tls/handshake.ts';
 import { peerWeakness, sha1Options } from '../../../../src/common/network/tls/sha1.ts';
 import { httpConnectOptionsOf, sendRequest } from '../../../../src/http/client.ts';
+import { hasDiagnostics } from '../../../support/listener-modes.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
@@ -66,6 +67,7 @@ test.each([
   onTestFinished(() => void client.destroy());
   socket.removeAllListeners('data').once('data', () => socket.write(Buffer.from('1503030002022a', 'hex')));
   await closed;
+  if (!hasDiagnostics()) return;
   const line = await until('the failure is logged', () => log.with('rejects the certificate')[0]);
   expect(line.includes('SHA-1')).toBe(isNamed);
 });
@@ -114,7 +116,7 @@ test.each([
   const smallCurve = issue('node', 'sha256', root, generateKeyPairSync('ec', { namedCurve: 'prime192v1' }));
   for (const [name, own] of Object.entries({ ...WEAK, forged })) await expect(present(own), name).rejects.toThrow();
   expect((await present(smallCurve).catch(() => undefined))?.user).not.toBe('CN=node');
-  expect(log.with('in the certificate chain is too weak')).toHaveLength(2);
+  if (hasDiagnostics()) expect(log.with('in the certificate chain is too weak')).toHaveLength(2);
 });
 
 test('another listener of the node still rejects SHA-1', async () => {
