@@ -146,7 +146,7 @@ function buildReplicaManager(
     if (configs.size > 0 || deletedTopics.size > 0) minInsyncReplicas.clear();
   });
   const replication = new Replication({ ...common, fileSystem, config, channel, network, interBrokerListenerName });
-  loader.addPublisher((_, changes) => replication.dataLoss.metadataChanged(changes));
+  loader.addPublisher((_, changes) => replication.dataLoss.listener.onMetadataChanged(changes));
   return new ReplicaManager({
     ...common,
     fileSystem,

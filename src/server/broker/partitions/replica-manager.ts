@@ -107,7 +107,7 @@ export class ReplicaManager {
       onPartitionChanged: (partition) => this.#onPartitionChanged(partition),
       hasLostRecords: ({ log }) => options.logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined,
       wasCompacted: options.wasCompacted,
-      onEarlyAck: (partition) => options.replication.dataLoss.recordEarlyAck(partition),
+      onEarlyAck: options.replication.dataLoss.listener.onEarlyAck,
     };
   }
 

@@ -1,5 +1,6 @@
 import type { Timer } from '../../../../common/base/clock.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
+import { isolateListener } from '../../../../common/base/isolate-listener.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import * as recordBatch from '../../../../common/records/record-batch.ts';
 import { parseCheckpointRows, replaceFile } from '../../../log/directories/text-file.ts';
@@ -54,6 +55,14 @@ interface Options extends PickNodeContext<'nodeId' | 'clock' | 'logger' | 'image
   readonly directory: string;
 }
 
+export interface DataLossListener {
+  onMetadataChanged(changes: MetadataDelta): void;
+  /** A leader with followers has appended records with acks=0 or acks=1. */
+  onEarlyAck(replica: Partition): void;
+  /** A follower is about to truncate its log to `offset`, where the leader's log diverges. */
+  beforeTruncation(replica: Partition, offset: number): void;
+}
+
 /** It has the format of Kafka's checkpoints, and exists only while it has a line. Apache Kafka ignores it. */
 const CHECKPOINT_FILE = 'data-loss-checkpoint';
 const COLUMNS = 7;
@@ -67,6 +76,8 @@ const READ_BYTES = 1024 * 1024;
  * but only a replica that had the records learns their offsets, when it follows the new leader.
  */
 export class DataLossTracker {
+  /** Replication reports through this listener, so that it never depends on the tracker. */
+  readonly listener: DataLossListener;
   readonly #options: Options;
   readonly #path: string;
   readonly #elections = new Map<string, Entry & UncleanElection>();
@@ -80,6 +91,11 @@ export class DataLossTracker {
   constructor(options: Options) {
     this.#options = options;
     this.#path = `${options.directory}/${CHECKPOINT_FILE}`;
+    this.listener = isolateListener<DataLossListener>(options.logger, {
+      onMetadataChanged: (changes) => this.metadataChanged(changes),
+      onEarlyAck: (replica) => this.recordEarlyAck(replica),
+      beforeTruncation: (replica, offset) => this.recordTruncation(replica, offset),
+    });
     this.#load();
   }
 
@@ -107,7 +123,6 @@ export class DataLossTracker {
       for (const [key, { topicId }] of entries) if (deletedTopics.has(topicId)) entries.delete(key);
   }
 
-  /** Called when a leader with followers has appended records with acks=0 or acks=1. */
   recordEarlyAck(replica: Partition): void {
     const { topicId, partition, leaderEpoch, log } = replica;
     if (replica.earlyAcks?.leaderEpoch === leaderEpoch) {
@@ -147,10 +162,10 @@ export class DataLossTracker {
     return this.#earlyAcks.size < countBefore;
   }
 
-  /** Truncates a follower's log to `offset`, where the leader's log diverges, and records the acknowledged records that this drops. */
-  truncate(replica: Partition, offset: number): void {
+  /** Records the acknowledged records that a truncation will drop. */
+  recordTruncation(replica: Partition, offset: number): void {
     const { topicId, partition, leaderEpoch, log } = replica;
-    if (offset >= log.logEndOffset) return void log.truncateTo(offset);
+    if (offset >= log.logEndOffset) return;
     const key = keyOf(replica);
     // The high watermark of a crashed broker is out of date, so after an unclean election every record counts.
     const isUnclean = (this.#elections.get(key)?.leaderEpoch ?? -1) > (log.epochForOffset(offset) ?? leaderEpoch);
@@ -158,7 +173,6 @@ export class DataLossTracker {
     const endOffset = isUnclean
       ? log.logEndOffset
       : Math.max(log.highWatermark, earlyAcksEnd(log, offset, this.#earlyAcks.get(key)));
-    log.truncateTo(offset);
     if (endOffset <= offset) return;
     // A follower may need several rounds to find the diverging offset.
     const earlier = this.#truncations.find((it) => keyOf(it) === key && it.leaderEpoch === leaderEpoch);

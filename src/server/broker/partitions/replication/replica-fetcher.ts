@@ -8,7 +8,7 @@ import { listOffsetsRequest, listOffsetsResponse } from '../../../../common/prot
 import { isDiskFailure } from '../../../log/directories/disk-watch.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import type { Partition } from '../partition.ts';
-import type { DataLossTracker } from './data-loss.ts';
+import type { DataLossListener } from './data-loss.ts';
 import { metadataBackoffMs } from './expected-followers.ts';
 import { appendFetched, beginFollowing, resetToLeader, truncationOffset } from './follower-log.ts';
 import type { ReplicaHealth } from './replica-reader.ts';
@@ -31,7 +31,7 @@ export interface ReplicaFetcherOptions extends PickNodeContext<'nodeId' | 'clock
   readonly leaderId: number;
   readonly settings: FetchSettings;
   readonly quota: ReplicationQuota;
-  readonly dataLoss: Pick<DataLossTracker, 'truncate'>;
+  readonly dataLoss: Pick<DataLossListener, 'beforeTruncation'>;
   brokerEpoch(): number;
   onWriteError(error: unknown): void;
   checkLeader(partition: Partition, done: (health: ReplicaHealth) => void): void;
@@ -310,9 +310,14 @@ export class ReplicaFetcher {
     if (isHighWatermarkMoved) partition.onOffsetsChanged();
   }
 
+  #truncateTo(partition: Partition, offset: number): void {
+    this.#options.dataLoss.beforeTruncation(partition, offset);
+    partition.log.truncateTo(offset);
+  }
+
   #truncate(partition: Partition, diverging: { epoch: number; endOffset: number }): void {
     const before = partition.log.logEndOffset;
-    this.#options.dataLoss.truncate(partition, truncationOffset(partition.log, diverging));
+    this.#truncateTo(partition, truncationOffset(partition.log, diverging));
     const { logEndOffset } = partition.log;
     const { logger } = this.#options;
     logger.info(
@@ -391,7 +396,7 @@ export class ReplicaFetcher {
   #resetTo(partition: Partition, state: PartitionFetchState, latest: number, earliest: number): void {
     try {
       const before = partition.log.logEndOffset;
-      resetToLeader(partition.log, latest, earliest, (offset) => this.#options.dataLoss.truncate(partition, offset));
+      resetToLeader(partition.log, latest, earliest, (offset) => this.#truncateTo(partition, offset));
       const { logEndOffset } = partition.log;
       this.#options.logger.warn(
         `${partition}: offset ${before} is out of the leader's range ${earliest} to ${latest}, fetching from ${logEndOffset}`,

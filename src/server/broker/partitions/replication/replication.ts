@@ -120,7 +120,7 @@ export class Replication {
         socketTimeoutMs: config.number('replica.socket.timeout.ms'),
       },
       quota: this.followerQuota,
-      dataLoss: this.dataLoss,
+      dataLoss: this.dataLoss.listener,
       onWriteError: (error) => this.onWriteError(error),
       fetcherCount: () => config.number('num.replica.fetchers'),
       brokerEpoch,

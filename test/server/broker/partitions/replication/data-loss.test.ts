@@ -113,6 +113,22 @@ describe('an unclean election', () => {
   });
 });
 
+test('a tracker that throws fails no write, and keeps no replica from truncating', async () => {
+  const cluster = await clusterOf();
+  const fail = (): never => {
+    throw new Error('the tracker is broken');
+  };
+  const { dataLoss } = cluster.get(1).replicaManager.replication;
+  Object.assign(dataLoss, { recordEarlyAck: fail, recordTruncation: fail, metadataChanged: fail });
+  cluster.separate(1, 2);
+  await write(cluster, 1, ['c', 'd'], 1);
+  cluster.isolate(1);
+  await untilLeader(cluster, 2);
+  await rejoin(cluster, 1);
+  expect(cluster.get(1).values()).toEqual(['a', 'b']);
+  expect(sentences(cluster)).toEqual([]);
+});
+
 describe.each(['kill', 'isolate'] as const)('a clean failover after %s', (failure) => {
   /** Broker 1 appends offsets 2-3, which broker 2 never gets. */
   async function failOver(cluster: ReplicaCluster, acks: number): Promise<void> {

@@ -153,7 +153,7 @@ export class SimulatedBroker {
       leniencies: lenienciesOf(id % 2 === 0),
     };
     this.loader.addPublisher((_image, changes) => {
-      this.replicaManager.replication.dataLoss.metadataChanged(changes);
+      this.replicaManager.replication.dataLoss.listener.onMetadataChanged(changes);
       if (this.isTakenUp) this.replicaManager.applyChanges(changes);
     });
     this.logManager.start();
