@@ -2,7 +2,7 @@
  * The leniency `disconnected-members`: a joining member does not wait for the session of one whose process has ended.
  * The removal is an ordinary expiry, so the generation or epoch fences a member that is alive after all.
  */
-import { getOrInsert } from '../../common/base/get-or-insert.ts';
+import { getOrInsert, setNewest } from '../../common/base/get-or-insert.ts';
 import { TimerSlot } from '../coordinator-common/timer-slot.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import { completeJoinIfAllJoined } from './classic/rebalance.ts';
@@ -299,9 +299,7 @@ export class DisconnectedMembers {
     }
     const removed = { groupId, connection, sessionTimeoutMs: dynamicSessionTimeoutMs(ctx, group, memberId) ?? 0 };
     expireSession(ctx, group, memberId, `it disconnected without leaving, and ${cause}`);
-    const [oldestKey = ''] = this.#removedMembers.keys();
-    if (this.#removedMembers.size >= MAX_REMOVED_MEMBERS) this.#removedMembers.delete(oldestKey);
-    this.#removedMembers.set(keyOf(member), removed);
+    setNewest(this.#removedMembers, keyOf(member), removed, MAX_REMOVED_MEMBERS);
     return removed;
   }
 }

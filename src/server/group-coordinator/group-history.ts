@@ -3,6 +3,7 @@
  * commits. It is updated by group events and requests, and has no timers.
  */
 import type { Clock } from '../../common/base/clock.ts';
+import { setNewest } from '../../common/base/get-or-insert.ts';
 import type { AssignedPartitions, GroupCoordinatorEvent } from './group-events.ts';
 import { CommitHistory, type CommitSeries } from './offsets/commit-series.ts';
 import type { OffsetSlot } from './offsets/offset-store.ts';
@@ -347,14 +348,11 @@ export class GroupHistories {
    * slow.
    */
   #getOrCreate(groupId: string): TrackedGroup {
-    const groups = this.#groups;
-    const existing = groups.get(groupId);
+    const existing = this.#groups.get(groupId);
     if (existing !== undefined && this.#lruClock - existing.lruTick < MAX_GROUPS / 2) return existing;
     const group = existing ?? new TrackedGroup();
     group.lruTick = ++this.#lruClock;
-    groups.delete(groupId);
-    groups.set(groupId, group);
-    if (groups.size > MAX_GROUPS) groups.delete(groups.keys().next().value ?? '');
+    setNewest(this.#groups, groupId, group, MAX_GROUPS);
     return group;
   }
 }

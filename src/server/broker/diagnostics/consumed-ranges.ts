@@ -1,3 +1,4 @@
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import type { LoadedShare } from '../share/share-leader.ts';
 
 const MAX_RANGES = 10_000;
@@ -36,9 +37,7 @@ export class ShareConsumedRanges {
       endOffset: null,
       drops: isSameState ? earlier.drops : undefined,
     };
-    this.#ranges.delete(key);
-    this.#ranges.set(key, range);
-    if (this.#ranges.size > MAX_RANGES) this.#ranges.delete(this.#ranges.keys().next().value ?? '');
+    setNewest(this.#ranges, key, range, MAX_RANGES);
     return range;
   }
 

@@ -1,5 +1,6 @@
 import { DOCTOR_CLIENT_ID } from '../../../common/base/client-ids.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import type { Logger } from '../../../common/base/logger.ts';
 import { REJECTION_RETENTION_MS } from '../../../common/protocol/expected-errors.ts';
 import {
@@ -89,7 +90,6 @@ export class ClientProblems {
     const key = keyOf(kind, address, reportedClientId, subject);
     const nowMs = this.#clock.nowMs();
     const existing = this.#problems.get(key);
-    this.#problems.delete(key);
     const problem: ClientProblem =
       existing === undefined
         ? {
@@ -103,14 +103,8 @@ export class ClientProblems {
             count: 1,
           }
         : { ...existing, lastMs: nowMs, count: existing.count + 1 };
-    this.#problems.set(key, problem);
-    if (this.#problems.size > MAX_PROBLEMS) {
-      for (const [oldestKey, oldest] of this.#problems) {
-        this.#problems.delete(oldestKey);
-        this.#countDropped(oldest, nowMs);
-        break;
-      }
-    }
+    const evicted = setNewest(this.#problems, key, problem, MAX_PROBLEMS);
+    if (evicted !== undefined) this.#countDropped(evicted, nowMs);
     return problem;
   }
 

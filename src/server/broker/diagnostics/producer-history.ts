@@ -1,3 +1,4 @@
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -74,10 +75,8 @@ export class ProducerHistory {
     }
     let stats = topics.get(topicId);
     if (stats === undefined) {
-      const [oldest] = topics.keys();
-      if (oldest !== undefined && topics.size === MAX_TOPICS_OF_CONNECTION) topics.delete(oldest);
       stats = { recordCount: 0, lastMs: 0 };
-      topics.set(topicId, stats);
+      setNewest(topics, topicId, stats, MAX_TOPICS_OF_CONNECTION);
     }
     return stats;
   }

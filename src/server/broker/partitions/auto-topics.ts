@@ -1,3 +1,4 @@
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import {
   OFFSETS_TOPIC,
   SCHEMAS_TOPIC,
@@ -113,13 +114,8 @@ export class AutoTopicCreationManager {
     const failedNames = new Set(failures.map(({ name }) => name));
     const toCreate = topics.filter(({ name = '' }) => this.#isMissing(name) && !failedNames.has(name));
     this.#create(toCreate, (name, reason) => {
-      const [oldest = ''] = this.#failures.keys();
-      if (!this.#failures.delete(name) && this.#failures.size >= MAX_TRACKED_TOPICS) this.#failures.delete(oldest);
-      this.#failures.set(name, {
-        name,
-        reason: reason.slice(0, MAX_REASON_LENGTH),
-        retryAtMs: clock.nowMs() + retryMs,
-      });
+      const failure = { name, reason: reason.slice(0, MAX_REASON_LENGTH), retryAtMs: clock.nowMs() + retryMs };
+      setNewest(this.#failures, name, failure, MAX_TRACKED_TOPICS);
     });
     return failures;
   }
@@ -138,10 +134,8 @@ export class AutoTopicCreationManager {
 
   #recordCreated(names: readonly string[]): void {
     for (const name of names) {
-      const [oldest = ''] = this.#created.keys();
-      if (this.#created.size >= MAX_TRACKED_TOPICS) this.#created.delete(oldest);
       const topic = this.#options.image.topic(name);
-      if (topic !== undefined) this.#created.set(name, topic.id);
+      if (topic !== undefined) setNewest(this.#created, name, topic.id, MAX_TRACKED_TOPICS);
     }
   }
 

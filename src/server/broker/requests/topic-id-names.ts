@@ -1,3 +1,4 @@
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { MetadataReader } from '../../metadata/metadata-image.ts';
@@ -15,10 +16,7 @@ export class TopicIdNames {
   }
 
   metadataChanged({ deletedTopics }: MetadataDelta): void {
-    for (const { id, name } of deletedTopics.values()) {
-      this.#deleted.set(id, name);
-      if (this.#deleted.size > MAX_DELETED_TOPICS) this.#deleted.delete(this.#deleted.keys().next().value ?? '');
-    }
+    for (const { id, name } of deletedTopics.values()) setNewest(this.#deleted, id, name, MAX_DELETED_TOPICS);
   }
 
   /** Returns the id itself when its name is unknown. */

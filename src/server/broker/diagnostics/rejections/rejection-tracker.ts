@@ -1,7 +1,7 @@
 import { classifyClient } from '../../../../common/base/client-ids.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { attempt } from '../../../../common/base/errors.ts';
-import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
+import { getOrInsert, setNewest } from '../../../../common/base/get-or-insert.ts';
 import type { KafkaError } from '../../../../common/base/kafka-error.ts';
 import type { Logger } from '../../../../common/base/logger.ts';
 import { similarName } from '../../../../common/base/text/closest.ts';
@@ -105,18 +105,12 @@ export class RejectionTracker {
     this.writes.metadataChanged(changes);
     if (changes.partitionChanges.some(({ before, after }) => after.leader !== before.leader))
       this.counter.leaderChanged();
-    for (const { name } of changes.deletedTopics.values()) {
-      this.#deleted.delete(name);
-      this.#deleted.set(name, false);
-    }
-    dropOldest(this.#deleted);
+    for (const { name } of changes.deletedTopics.values()) setNewest(this.#deleted, name, false, MAX_TRACKED_NAMES);
   }
 
   /** Records the timeout, so that the fencing of its producer is not attributed to a restart. */
   transactionTimedOut(transactionalId: string, timeoutMs: number): void {
-    this.#timedOut.delete(transactionalId);
-    this.#timedOut.set(transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs });
-    dropOldest(this.#timedOut);
+    setNewest(this.#timedOut, transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs }, MAX_TRACKED_NAMES);
   }
 
   /**
@@ -326,13 +320,6 @@ export class RejectionTracker {
     this.#logger.warn(
       `${formatClient(connection, clientId)} requests topic ${formatName(topic)}, which does not exist${hint}`,
     );
-  }
-}
-
-function dropOldest(map: Map<string, unknown>): void {
-  for (const oldest of map.keys()) {
-    if (map.size <= MAX_TRACKED_NAMES) return;
-    map.delete(oldest);
   }
 }
 
