@@ -87,7 +87,8 @@ export function brokerOperations(
       isOnlyBroker: context.image.brokers.size === 1,
       isStopping: isStopping(),
     }),
-    diagnostics: (query) => runStepsAsync(collectDiagnostics(context, components, faults, query), context.clock),
+    diagnostics: (query) =>
+      runStepsAsync(collectDiagnostics(context, components, faults.allowsControl(), query), context.clock),
     markMembersStale: (input) => staleMembers.track(input),
     findSuspectMembers: (input) => staleMembers.findSuspects(input),
     markMembersPolled: (input) => staleMembers.markPolled(input),
@@ -96,7 +97,6 @@ export function brokerOperations(
       staleMembers.restoredAtMs = clock.nowMs();
       faults.clear();
       for (const rule of rules) faults.registry.write(rule);
-      faults.blockedClients.clear();
       components.diagnostics.clear();
       components.replicaManager.replication.dataLoss.clear();
     },

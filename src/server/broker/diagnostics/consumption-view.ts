@@ -13,7 +13,6 @@ import type { GroupHistory, MemberSession, PartitionOwner } from '../../group-co
 import type { CommitSeries } from '../../group-coordinator/offsets/commit-series.ts';
 import { recentOffsetChanges } from '../../group-coordinator/offsets/recent-commits.ts';
 import type { NodeContext } from '../config/node-context.ts';
-import type { FaultInjector } from '../faults/fault-injector.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
@@ -140,7 +139,7 @@ export interface BrokerDiagnostics {
 export function* collectDiagnostics(
   context: NodeContext,
   components: DiagnosticsSources,
-  faults: FaultInjector,
+  allowsControl: boolean,
   { groupIds, topics, endOffsetTopics, includeRejections }: DiagnosticsRequest,
 ): Steps<BrokerDiagnostics> {
   const nowMs = context.clock.nowMs();
@@ -148,7 +147,6 @@ export function* collectDiagnostics(
   const { histories } = components.groups.coordinator.events;
   const budget = new StepBudget(ITEMS_PER_STEP);
   const topicNames = new Set(topics);
-  const allowsControl = faults.allowsControl();
   return {
     groups: (yield* mapInSteps(
       groupIds,
@@ -169,7 +167,7 @@ export function* collectDiagnostics(
       return topic === undefined ? [] : { ...range, topic };
     }),
     recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
-    blockedClients: [...faults.blockedClients.values()],
+    blockedClients: [...components.diagnostics.blockedClients.values()],
     missedSubscriptions: components.diagnostics.missedSubscriptions.all.filter(({ existing }) =>
       existing.some((name) => topicNames.has(name)),
     ),

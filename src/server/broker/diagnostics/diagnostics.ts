@@ -1,4 +1,5 @@
 import { classifyClient } from '../../../common/base/client-ids.ts';
+import { setNewest } from '../../../common/base/get-or-insert.ts';
 import { isolateListener } from '../../../common/base/isolate-listener.ts';
 import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import type { GroupHistories } from '../../group-coordinator/group-history.ts';
@@ -19,6 +20,8 @@ import { ProducerHistory } from './producer-history.ts';
 import { RejectedWrites } from './rejections/rejected-writes.ts';
 import { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ReplicaRecorders } from './replica-recorders.ts';
+
+const MAX_BLOCKED_CLIENTS = 100;
 
 /** The events of the handlers and the connections, and those that `buildComponents` passes on. */
 interface NodeListener extends DiagnosticsListener, ConnectionListener {
@@ -50,6 +53,8 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
   const producers = new ProducerHistory();
   const missedSubscriptions = new MissedSubscriptions();
   const shareRanges = new ShareConsumedRanges();
+  // Code that waits for a group must not treat these as clients that never ask for their position.
+  const blockedClients = new Map<string, { clientId: string; host: string; untilMs: number }>();
   const leniencies = new LeniencyTracker({ image, replicaManager, problems });
   const writes = new RejectedWrites({
     ...{ clock, image, fileSystem, replicaManager, channel, logger: loggers.of('requests') },
@@ -70,6 +75,13 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
     onResponse: (...response) => rejections.recordResponse(...response),
     onDisconnect: (...request) => rejections.recordDisconnect(...request),
     onProduceDropped: (request) => rejections.recordDroppedProduce(request),
+    onPositionBlocked: ({ clientId, remoteAddress: host }, delayMs) =>
+      setNewest(
+        blockedClients,
+        `${host} ${clientId}`,
+        { clientId, host, untilMs: clock.nowMs() + delayMs },
+        MAX_BLOCKED_CLIENTS,
+      ),
     onProduced: (request, partition, result) =>
       producers.record(partition, result.baseOffset, result.lastOffset + 1, request),
     onFetch: (...fetch) => fetches.onFetch(...fetch),
@@ -104,6 +116,7 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
     groupHistories.clearHistory();
     shareRanges.clearArchivedRecords();
     fetches.closedConsumers = [];
+    blockedClients.clear();
     // Turns pending warnings about behavior that Apache Kafka would reject into problems, so that they are cleared too.
     leniencies.resolvePending();
     problems.clear();
@@ -121,6 +134,7 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
     fetches,
     producers,
     missedSubscriptions,
+    blockedClients,
     shareRanges,
   };
 }

@@ -8,7 +8,7 @@ import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/di
 import type { RegisteredHandler } from '../requests/handler.ts';
 import { requestReader } from '../requests/request-reader.ts';
 import { type ClientRequest, clientRequestOf, matchesHeader } from './client-request.ts';
-import { FaultBlockedClients, FaultedRequest, failsPerResource } from './faulted-request.ts';
+import { FaultedRequest, failsPerResource, positionDelayMs } from './faulted-request.ts';
 import { inMemoryJournal, type Journal, SharedJournal } from './journal.ts';
 import { RequestLog } from './request-log.ts';
 import { covers, overlaps, type RequestResource, type Struct } from './request-resources.ts';
@@ -49,7 +49,6 @@ function mayAffectFetches({ fields: { api = 'Fetch' }, action, definition }: Ins
  * or requests are recorded.
  */
 export class FaultInjector {
-  readonly blockedClients = new FaultBlockedClients();
   readonly registry: RuleRegistry;
   /** Undefined when requests are not recorded. */
   readonly log: RequestLog | undefined;
@@ -196,7 +195,8 @@ export class FaultInjector {
       this.registry.rules.size === 0 ? NO_RULES : this.#triggeredRules(handler, request, isClient, expectsResponse);
     if (isClient) this.#record(request, triggered);
     if (triggered !== NO_RULES && triggered.some(({ action }) => action !== undefined)) {
-      this.blockedClients.record(request.api, context.connection, triggered, services.clock.nowMs());
+      const delayMs = positionDelayMs(request.api, triggered);
+      if (delayMs !== undefined) services.diagnostics.onPositionBlocked(context.connection, delayMs);
       new FaultedRequest({ handler, services, context, sink, frame, request, expectsResponse }, triggered).run();
     } else if (handler.isForwardedVerbatim)
       serveRequest(handler, services, requestReader(services, frame, position), context, sink);

@@ -9,7 +9,7 @@ import {
 } from '../../../common/protocol/header.ts';
 import { Reader } from '../../../common/protocol/reader.ts';
 import { RESOURCE_FIELDS_BY_API } from '../../../common/protocol/request-resources.ts';
-import type { ConnectionInfo, ResponseSink } from '../listeners/connection-info.ts';
+import type { ResponseSink } from '../listeners/connection-info.ts';
 import { serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
@@ -278,35 +278,12 @@ export class FaultedRequest {
 const POSITION_APIS: ReadonlySet<string> = new Set(['OffsetFetch', 'ListOffsets']);
 /** Clients time out and retry a request after about this time. */
 const CLIENT_REQUEST_TIMEOUT_MS = 60_000;
-const MAX_CLIENTS = 100;
 
-/**
- * The clients that a fault prevents from finding their position. Code that waits for a group must not treat them as
- * clients that never request it.
- */
-export class FaultBlockedClients {
-  readonly #clients = new Map<string, { clientId: string; host: string; untilMs: number }>();
-
-  record(
-    api: string,
-    { clientId, remoteAddress: host }: ConnectionInfo,
-    triggeredRules: readonly InstalledRule[],
-    nowMs: number,
-  ): void {
-    if (!POSITION_APIS.has(api)) return;
-    if (this.#clients.size === MAX_CLIENTS) this.clear();
-    const blockedMs = triggeredRules.reduce(
-      (sum, { fields }) => sum + (fields.silence ? CLIENT_REQUEST_TIMEOUT_MS : (fields.delayMs ?? 0)),
-      0,
-    );
-    this.#clients.set(`${host} ${clientId}`, { clientId, host, untilMs: nowMs + blockedMs });
-  }
-
-  values(): Iterable<{ readonly clientId: string; readonly host: string; readonly untilMs: number }> {
-    return this.#clients.values();
-  }
-
-  clear(): void {
-    this.#clients.clear();
-  }
+/** The time for which these rules keep a consumer from finding its position; undefined for an API that it does not need for that. */
+export function positionDelayMs(api: string, rules: readonly InstalledRule[]): number | undefined {
+  if (!POSITION_APIS.has(api)) return undefined;
+  return rules.reduce(
+    (sum, { fields }) => sum + (fields.silence ? CLIENT_REQUEST_TIMEOUT_MS : (fields.delayMs ?? 0)),
+    0,
+  );
 }

@@ -29,6 +29,8 @@ export interface DiagnosticsListener extends ProblemListener {
   onDisconnect(api: string, clientId: string, connection: ConnectionInfo, cause: KafkaError): void;
   /** A fault closes the connection of a Produce request. */
   onProduceDropped(context: RequestContext): void;
+  /** A fault hits a request with which a consumer finds its position. */
+  onPositionBlocked(connection: ConnectionInfo, delayMs: number): void;
   onProduced(context: RequestContext, partition: Partition, result: AppendResult): void;
   /** A Fetch request of a consumer has arrived. */
   onFetch(connection: ConnectionInfo, readsCommitted: boolean): void;
