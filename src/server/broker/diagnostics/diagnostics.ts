@@ -17,7 +17,6 @@ import { LeniencyTracker } from './leniency-tracker.ts';
 import { MissedSubscriptions } from './missed-subscriptions.ts';
 import { ClientProblems } from './problem-tracker.ts';
 import { ProducerHistory } from './producer-history.ts';
-import { RejectedWrites } from './rejections/rejected-writes.ts';
 import { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ReplicaRecorders } from './replica-recorders.ts';
 
@@ -46,8 +45,8 @@ export type Diagnostics = ReturnType<typeof buildDiagnostics>;
 
 /** Builds the recorders of a node, and the listener that passes each event to them. Only views read the recorders. */
 export function buildDiagnostics(context: NodeContext, dependencies: Dependencies) {
-  const { nodeId, clock, logger, loggers, image, fileSystem } = context;
-  const { replicaManager, replicas, groupHistories, channel } = dependencies;
+  const { nodeId, clock, logger, loggers, image } = context;
+  const { replicaManager, replicas, groupHistories } = dependencies;
   const problems = new ClientProblems(clock);
   const fetches = new FetchRecorder(clock, replicas);
   const producers = new ProducerHistory();
@@ -56,14 +55,15 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
   // Code that waits for a group must not treat these as clients that never ask for their position.
   const blockedClients = new Map<string, { clientId: string; host: string; untilMs: number }>();
   const leniencies = new LeniencyTracker({ image, replicaManager, problems });
-  const writes = new RejectedWrites({
-    ...{ clock, image, fileSystem, replicaManager, channel, logger: loggers.of('requests') },
+  const rejections = new RejectionTracker({
+    ...context,
+    ...dependencies,
+    logger: loggers.of('requests'),
     directory: replicaManager.replication.stateDirectory,
   });
-  const rejections = new RejectionTracker(context, dependencies, writes);
   const listener = isolateListener<NodeListener>(logger, {
-    onStarted: () => writes.start(),
-    onStopped: () => writes.close(),
+    onStarted: () => rejections.writes.start(),
+    onStopped: () => rejections.writes.close(),
     onMetadataCommitted: (changes) => rejections.metadataChanged(changes),
     onClientProblem: (report) => problems.report(report),
     onRemovedFeature: (...report) => problems.reportRemovedFeature(...report),

@@ -1,6 +1,6 @@
 import { withTimeout } from '../../../../common/base/async/deadline.ts';
 import type { Timer } from '../../../../common/base/clock.ts';
-import { getOrInsert } from '../../../../common/base/get-or-insert.ts';
+import { getOrInsert, groupBy } from '../../../../common/base/get-or-insert.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import type { Uuid } from '../../../../common/base/uuid.ts';
 import type { ErrorName } from '../../../../common/protocol/error-codes.ts';
@@ -71,7 +71,7 @@ interface SavedTopic {
   readonly records: readonly [string, RejectedRecord][];
 }
 
-interface Options extends PickNodeContext<'image'>, RejectedWritesFileOptions {
+export interface RejectedWritesOptions extends PickNodeContext<'image'>, RejectedWritesFileOptions {
   readonly replicaManager: Pick<ReplicaManager, 'get'>;
   readonly channel: BrokerChannel;
 }
@@ -96,12 +96,12 @@ const KEEPS_TIMESTAMPS = /^(?:apache-kafka-java|librdkafka|confluent-kafka|ottla
  * the background. Accepted writes cost nothing.
  */
 export class RejectedWrites {
-  readonly #options: Options;
+  readonly #options: RejectedWritesOptions;
   readonly #topics = new Map<string, TopicRejections>();
   readonly #file: RejectedWritesFile<SavedTopic>;
   #timer: Timer | undefined;
 
-  constructor(options: Options) {
+  constructor(options: RejectedWritesOptions) {
     this.#options = options;
     this.#file = new RejectedWritesFile(options, () =>
       [...this.#topics].flatMap(([name, { isLowerBound, records }]) => {
@@ -314,11 +314,8 @@ function recordsIn(batch: Buffer, keepsTimestamps: boolean) {
 }
 
 function summarize(topic: string, { records, isLowerBound }: TopicRejections): UnwrittenRecords[] {
-  const byProducer = new Map<string, RejectedRecord[]>();
-  for (const record of records.values()) {
-    const { clientId, host, error } = record.producer;
-    if (record.state !== 'unchecked') getOrInsert(byProducer, `${error} ${host} ${clientId}`, () => []).push(record);
-  }
+  const checked = [...records.values()].filter(({ state }) => state !== 'unchecked');
+  const byProducer = groupBy(checked, ({ producer: { error, host, clientId } }) => `${error} ${host} ${clientId}`);
   return [...byProducer.values()].flatMap((rejections) =>
     rejections.slice(0, 1).map(({ producer }) => ({
       ...{ ...producer, topic, isLowerBound },

@@ -1,9 +1,7 @@
 import { classifyClient } from '../../../../common/base/client-ids.ts';
-import type { Clock } from '../../../../common/base/clock.ts';
 import { attempt } from '../../../../common/base/errors.ts';
 import { getOrInsert, setNewest } from '../../../../common/base/get-or-insert.ts';
 import type { KafkaError } from '../../../../common/base/kafka-error.ts';
-import type { Logger } from '../../../../common/base/logger.ts';
 import { similarName } from '../../../../common/base/text/closest.ts';
 import { pluralize } from '../../../../common/base/text/counts.ts';
 import { safeLine } from '../../../../common/base/text/escape.ts';
@@ -28,16 +26,14 @@ import {
 } from '../../../../common/records/message-sets/up-conversion.ts';
 import { BATCH_HEADER_SIZE, recordCount } from '../../../../common/records/record-batch.ts';
 import { THIS_NODE } from '../../../../common/security/principal.ts';
-import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts';
-import type { MetadataReader } from '../../../metadata/metadata-image.ts';
 import type { PickNodeContext } from '../../config/node-context.ts';
 import { formatClient, quoteName } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, ResponseDetails } from '../../listeners/connection-info.ts';
 import { type BatchSources, rejectedBatches } from '../../requests/rejected-batches.ts';
 import { detailsOf } from '../../requests/reporting-sink.ts';
 import type { RequestContext } from '../../requests/request-context.ts';
-import type { RejectedWrites } from './rejected-writes.ts';
+import { RejectedWrites, type RejectedWritesOptions } from './rejected-writes.ts';
 import {
   type Rejection,
   RejectionCounter,
@@ -47,6 +43,7 @@ import {
   truncateString,
 } from './rejection-counter.ts';
 
+type Options = RejectedWritesOptions & BatchSources & PickNodeContext<'config'>;
 type Struct = Record<string, unknown>;
 
 /** A request for the metadata of more topics comes from a tool or a UI, not from a producer or consumer. */
@@ -76,29 +73,17 @@ const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
 export class RejectionTracker {
   readonly counter: RejectionCounter;
   readonly writes: RejectedWrites;
-  readonly #sources: BatchSources;
-  readonly #clock: Clock;
-  readonly #image: MetadataReader;
-  readonly #config: BrokerConfig;
-  readonly #logger: Logger;
+  readonly #options: Options;
   /** The names of the most recently deleted topics, oldest first; true for one that was deleted before {@link clear}. */
   readonly #deleted = new Map<string, boolean>();
   /** The most recent transactions that timed out, oldest first. */
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
   #clearedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    { clock, image, config, loggers }: PickNodeContext<'clock' | 'image' | 'config' | 'loggers'>,
-    sources: BatchSources,
-    writes: RejectedWrites,
-  ) {
-    this.counter = new RejectionCounter(clock);
-    this.#clock = clock;
-    this.#image = image;
-    this.#config = config;
-    this.#logger = loggers.of('requests');
-    this.#sources = sources;
-    this.writes = writes;
+  constructor(options: Options) {
+    this.#options = options;
+    this.counter = new RejectionCounter(options.clock);
+    this.writes = new RejectedWrites(options);
   }
 
   metadataChanged(changes: MetadataDelta): void {
@@ -110,7 +95,7 @@ export class RejectionTracker {
 
   /** Records the timeout, so that the fencing of its producer is not attributed to a restart. */
   transactionTimedOut(transactionalId: string, timeoutMs: number): void {
-    setNewest(this.#timedOut, transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs }, MAX_TRACKED_NAMES);
+    setNewest(this.#timedOut, transactionalId, { timeMs: this.#options.clock.nowMs(), timeoutMs }, MAX_TRACKED_NAMES);
   }
 
   /**
@@ -120,7 +105,7 @@ export class RejectionTracker {
     this.counter.clear();
     this.writes.clear();
     this.#timedOut.clear();
-    this.#clearedAtMs = this.#clock.nowMs();
+    this.#clearedAtMs = this.#options.clock.nowMs();
     for (const name of this.#deleted.keys()) this.#deleted.set(name, true);
   }
 
@@ -134,7 +119,9 @@ export class RejectionTracker {
       .all()
       .filter((summary) => !partitionsExistNow(summary))
       .map((summary) =>
-        isTopicLookup(summary) && this.#image.topic(summary.topic ?? '') ? { ...summary, hasEnded: true } : summary,
+        isTopicLookup(summary) && this.#options.image.topic(summary.topic ?? '')
+          ? { ...summary, hasEnded: true }
+          : summary,
       );
   }
 
@@ -152,7 +139,7 @@ export class RejectionTracker {
     >();
     const successes: ErrorResource[] = [];
     visitErrorCodes(schema, apiVersion, request, body, {
-      topicName: this.#sources.topicIdNames.nameOf,
+      topicName: this.#options.topicIdNames.nameOf,
       onErrorCode(code, resource, message) {
         if (code === 0) return void successes.push(resource);
         const first = () => ({ code, subject: resource, message, partitions: [] });
@@ -207,7 +194,7 @@ export class RejectionTracker {
       host: connection.remoteAddress,
       software: softwareOf(connection),
     };
-    const batches = rejectedBatches(body as ProduceRequest, response, this.#sources, isTracked);
+    const batches = rejectedBatches(body as ProduceRequest, response, this.#options, isTracked);
     for (const { topic, partition, batch: records, errorCode } of batches) {
       const batch = isMessageSet(records) ? attempt(() => upConvert(records, CONVERSION)?.batch) : records;
       if (batch === undefined) continue;
@@ -229,7 +216,7 @@ export class RejectionTracker {
 
   #autoCreationCircumstance(error: ErrorName, request: Struct): RejectionContext | null {
     const isRequested = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
-    return isRequested && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
+    return isRequested && this.#options.config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
   }
 
   /** Returns `divisible` for oversized batches that the producer will split and retry. */
@@ -241,7 +228,9 @@ export class RejectionTracker {
   ): RejectionContext | null {
     if (error !== 'MESSAGE_TOO_LARGE' || !SPLITTING_PRODUCERS.includes(connection.clientSoftwareName)) return null;
     const { topicData = [] } = (body ?? {}) as Partial<ProduceRequest>;
-    const data = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
+    const data = topicData.find(
+      ({ name, topicId }) => (this.#options.image.topicById(topicId)?.name ?? name) === topic,
+    );
     const isSplittable = data?.partitionData.every(
       ({ index, records }) =>
         !partitions.includes(index) ||
@@ -263,7 +252,7 @@ export class RejectionTracker {
   }
 
   #partitionCountOf({ topic }: Pick<Rejection, 'topic'>): number {
-    return this.#image.topic(topic ?? '')?.partitions.length ?? 0;
+    return this.#options.image.topic(topic ?? '')?.partitions.length ?? 0;
   }
 
   /**
@@ -279,7 +268,7 @@ export class RejectionTracker {
     if (
       abort !== undefined &&
       connection.connectedMs <= abort.timeMs &&
-      this.#clock.nowMs() - abort.timeMs <= REJECTION_RETENTION_MS
+      this.#options.clock.nowMs() - abort.timeMs <= REJECTION_RETENTION_MS
     ) {
       const reason = `the transaction was aborted, because it was open for longer than its transaction.timeout.ms of ${abort.timeoutMs}`;
       return { ...rejection, circumstance: 'timed-out', reason };
@@ -296,30 +285,25 @@ export class RejectionTracker {
 
   /** Logs the errors that clients usually hide. */
   #log(summary: Omit<RejectionSummary, 'isConnected'>, connection: ConnectionInfo): void {
-    const { clientId, topic, group, instanceId, error, count } = summary;
-    if (count === 1 && instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID')) {
-      const cause = `another process has the same group.instance.id, ${formatName(instanceId)}`;
-      if (toleranceOf(summary) === null)
-        this.#logger.warn(
-          `${formatClient(connection, clientId)} is fenced from group ${formatName(group ?? '')}: ${cause}`,
-        );
-    }
-    if (count === 1 && summary.circumstance === 'unanswered') {
-      const cause = `${error}${summary.reason === null ? '' : `: ${safeLine(summary.reason)}`}`;
-      this.#logger.warn(
-        `${formatClient(connection, clientId)} loses records for topic ${formatName(topic ?? '')}, and gets no error with acks=0; ${cause}`,
+    const { clientId, topic, group, instanceId, error, count, reason } = summary;
+    const warn = (text: string): void => this.#options.logger.warn(`${formatClient(connection, clientId)} ${text}`);
+    const isFenced = instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID');
+    if (count === 1 && isFenced && toleranceOf(summary) === null)
+      warn(
+        `is fenced from group ${formatName(group ?? '')}: another process has the same group.instance.id, ${formatName(instanceId)}`,
       );
+    if (count === 1 && summary.circumstance === 'unanswered') {
+      const cause = reason === null ? error : `${error}: ${safeLine(reason)}`;
+      warn(`loses records for topic ${formatName(topic ?? '')}, and gets no error with acks=0; ${cause}`);
     }
     const tolerance = count <= 3 && isTopicLookup(summary) ? toleranceOf(summary) : null;
     if (topic === null || tolerance?.forMs !== 0 || count !== tolerance.times + 1) return;
     const similar = similarName(
       topic,
-      Array.from(this.#image.topics(), ({ name }) => name),
+      Array.from(this.#options.image.topics(), ({ name }) => name),
     );
     const hint = similar === undefined ? '' : `; ${similar} exists`;
-    this.#logger.warn(
-      `${formatClient(connection, clientId)} requests topic ${formatName(topic)}, which does not exist${hint}`,
-    );
+    warn(`requests topic ${formatName(topic)}, which does not exist${hint}`);
   }
 }
 
