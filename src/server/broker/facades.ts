@@ -117,12 +117,6 @@ function groupsView({ groups: { coordinator } }: NodeComponents): GroupsView {
 }
 
 export function httpGateway(context: NodeContext, { listeners, network, diagnostics }: NodeComponents): HttpGateway {
-  // An HTTP client has neither a client id nor a library.
-  const clientAt = (remoteAddress: string) => ({
-    remoteAddress,
-    clientSoftwareName: 'unknown',
-    clientSoftwareVersion: 'unknown',
-  });
   return {
     serveHttp(acceptor) {
       listeners.httpAcceptor = acceptor;
@@ -132,14 +126,14 @@ export function httpGateway(context: NodeContext, { listeners, network, diagnost
     reportFailedAuthentication: (logger, address, kind, reason) =>
       diagnostics.listener.onClientProblem({
         kind,
-        client: clientAt(address),
+        client: { remoteAddress: address },
         clientId: '',
         describe: () => reason,
         subject: { reason },
         logger,
       }),
     reportDenial: (logger, address, request, denied) =>
-      diagnostics.listener.onClientProblem(denialReport(logger, clientAt(address), '', request, denied)),
+      diagnostics.listener.onClientProblem(denialReport(logger, { remoteAddress: address }, '', request, denied)),
     connectInProcess(clientId, principal) {
       const connection = {
         ...inProcessConnection(clientId, context.clock, context.node.interBrokerListenerName),

@@ -105,7 +105,8 @@ test("the finding has the advice for a client's newest connection", () => {
 
 test('many old clients need bounded memory, displace no other problem, and are not logged again', () => {
   const { warnings, clock, problems, client, report } = tracker();
-  const other = problems.record('tls-client', client, '', () => 'uses TLS');
+  problems.report({ kind: 'tls-client', client, clientId: '', describe: () => 'uses TLS' });
+  const [other] = problems.all();
   for (let round = 0; round < 2; round++) {
     for (let n = 0; n < 2000; n++) report(`client-${n}`);
     clock.advance(3_600_000);

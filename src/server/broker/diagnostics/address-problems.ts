@@ -14,14 +14,12 @@ export function recordAddressProblems(
   context: RequestContext,
   response: MetadataResponseInput,
 ): void {
-  const { topics } = response;
-  if (!topics || topics.length === 0 || topics.length > MAX_APPLICATION_TOPICS) return;
-  let leadsAll = true;
-  let leadsAny = false;
-  for (const { errorCode = 0, partitions = [] } of topics) {
-    leadsAll &&= errorCode === 0 && partitions.every(({ leaderId }) => leaderId === nodeId);
-    leadsAny ||= partitions.some(({ leaderId }) => leaderId === nodeId);
-  }
+  const { topics = [] } = response;
+  if (topics.length > MAX_APPLICATION_TOPICS) return;
+  const leadsAny = topics.some(({ partitions = [] }) => partitions.some(({ leaderId }) => leaderId === nodeId));
+  const leadsAll = topics.every(
+    ({ errorCode = 0, partitions = [] }) => errorCode === 0 && partitions.every(({ leaderId }) => leaderId === nodeId),
+  );
   // A client that needs a partition of this broker must connect to the address in this response.
   const advertised = response.brokers?.find((broker) => broker.nodeId === nodeId);
   if (leadsAny && advertised !== undefined) checkAdvertisedAddress(problems, context, advertised, leadsAll);
@@ -43,12 +41,17 @@ export function checkAdvertisedAddress(
   // certainly wrong.
   const isUncertain = !isOnThisMachine && !advertisesLoopback;
   if (isUncertain && !mustConnect) return;
-  const describe = (): string =>
-    `fetches metadata but never connects to the broker: it probably cannot reach the advertised address ${host}:${port}`;
-  problems.record('unreachable-address', connection, clientId, describe, {
-    isUncertain,
-    isAddressLocal: !isOnThisMachine && advertisesLoopback && port === localPort,
-    ...(isOnThisMachine && { advertisedToLocalClient: { host, port } }),
+  problems.report({
+    kind: 'unreachable-address',
+    client: connection,
+    clientId,
+    describe: () =>
+      `fetches metadata but never connects to the broker: it probably cannot reach the advertised address ${host}:${port}`,
+    subject: {
+      isUncertain,
+      isAddressLocal: !isOnThisMachine && advertisesLoopback && port === localPort,
+      ...(isOnThisMachine && { advertisedToLocalClient: { host, port } }),
+    },
   });
 }
 

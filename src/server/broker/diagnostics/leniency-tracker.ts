@@ -1,6 +1,6 @@
 import type { RemovedMember } from '../../group-coordinator/disconnected-members.ts';
 import type { PickNodeContext } from '../config/node-context.ts';
-import { type ClientIdentity, quoteName } from '../listeners/client-problems.ts';
+import { type ClientIdentity, type ProblemSubject, quoteName } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { ClientProblems } from './problem-tracker.ts';
@@ -59,32 +59,33 @@ export class LeniencyTracker {
   }
 
   onCommitSplit({ connection, clientId }: Client, group: string): void {
-    const describe = (): string =>
-      `has committed more offsets for group ${quoteName(group)} than fit into message.max.bytes. Apache Kafka returns UNKNOWN_SERVER_ERROR, and stores none`;
-    this.#options.problems.record('relies-on-kindness', connection, clientId, describe, {
-      group,
-      leniency: 'large-commit',
-    });
+    this.#report(
+      connection,
+      clientId,
+      { group, leniency: 'large-commit' },
+      `has committed more offsets for group ${quoteName(group)} than fit into message.max.bytes. Apache Kafka returns UNKNOWN_SERVER_ERROR, and stores none`,
+    );
   }
 
   onMemberRemoved({ groupId: group, connection, sessionTimeoutMs }: RemovedMember): void {
-    const describe = (): string =>
-      `did not leave group ${quoteName(group)} before its connections closed, and was removed when another member joined. Apache Kafka would have waited for its session timeout of ${sessionTimeoutMs / 1000} s. If the application has exited, let it close the consumer, also on SIGINT and SIGTERM`;
-    const subject = { group, leniency: 'disconnected-members' } as const;
-    this.#options.problems.record('relies-on-kindness', identityOf(connection), connection.clientId, describe, subject);
+    this.#report(
+      connection,
+      connection.clientId,
+      { group, leniency: 'disconnected-members' },
+      `did not leave group ${quoteName(group)} before its connections closed, and was removed when another member joined. Apache Kafka would have waited for its session timeout of ${sessionTimeoutMs / 1000} s. If the application has exited, let it close the consumer, also on SIGINT and SIGTERM`,
+    );
   }
 
   /** Replaces the problem of {@link onMemberRemoved}, because the application has done nothing wrong. */
   onRemovedMemberAlive({ groupId: group, connection }: RemovedMember): void {
-    const { problems } = this.#options;
-    const describe = (): string =>
-      `lost its connection while it was running, and ottla removed it from group ${quoteName(group)}, which can cause duplicates and a failed commit. Until the group is deleted or the broker restarts, its disconnected members keep their sessions`;
-    const [client, subject] = [identityOf(connection), { group, leniency: 'disconnected-members' }] as const;
-    problems.withdraw('relies-on-kindness', connection, subject);
-    problems.record('relies-on-kindness', client, connection.clientId, describe, {
-      ...subject,
-      reason: 'connection lost',
-    });
+    const subject = { group, leniency: 'disconnected-members' } as const;
+    this.#options.problems.withdraw('relies-on-kindness', connection, subject);
+    this.#report(
+      connection,
+      connection.clientId,
+      { ...subject, reason: 'connection lost' },
+      `lost its connection while it was running, and ottla removed it from group ${quoteName(group)}, which can cause duplicates and a failed commit. Until the group is deleted or the broker restarts, its disconnected members keep their sessions`,
+    );
   }
 
   #resolve(topic: string): void {
@@ -98,15 +99,15 @@ export class LeniencyTracker {
   }
 
   #recordNewTopic({ connection, clientId }: Client, topic: string): void {
-    const describe = (): string =>
-      `asked for topic ${topic} before it existed, and got it at once. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION first, and kafkajs's subscribe and kafka-go's Writer fail then. Create the topic before the client starts`;
-    this.#options.problems.record('relies-on-kindness', connection, clientId, describe, {
-      topic,
-      leniency: 'new-topic',
-    });
+    this.#report(
+      connection,
+      clientId,
+      { topic, leniency: 'new-topic' },
+      `asked for topic ${topic} before it existed, and got it at once. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION first, and kafkajs's subscribe and kafka-go's Writer fail then. Create the topic before the client starts`,
+    );
   }
-}
 
-function identityOf(connection: RemovedMember['connection']): ClientIdentity {
-  return { clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown', ...connection };
+  #report(client: ClientIdentity, clientId: string, subject: ProblemSubject, text: string): void {
+    this.#options.problems.report({ kind: 'relies-on-kindness', client, clientId, subject, describe: () => text });
+  }
 }

@@ -12,7 +12,6 @@ import {
   type RemovedFeature,
   truncateName,
 } from '../listeners/client-problems.ts';
-import type { ConnectionInfo } from '../listeners/connection-info.ts';
 
 /** Something that went wrong between one client and this broker, once or again and again. */
 export interface ClientProblem {
@@ -64,9 +63,10 @@ export class ClientProblems {
   }
 
   /** Records a problem, and logs it if the report has a logger. */
-  report({ kind, client, clientId, describe, subject = {}, logger, isAlwaysLogged }: ProblemReport): void {
-    const problem = this.record(kind, client, clientId, describe, subject);
-    const { count, message } = problem;
+  report(report: ProblemReport): void {
+    const { logger, isAlwaysLogged } = report;
+    const problem = this.#record(report);
+    const { count, message, subject } = problem;
     if (logger === undefined || (count > 1 && subject.quota !== undefined)) return;
     if (isAlwaysLogged && count === 1) logger.warn(message);
     else if (subject.tlsFailure === undefined) this.#log(logger, problem);
@@ -74,19 +74,10 @@ export class ClientProblems {
     else if (Number.isInteger(Math.log10(count))) logger.warn(`${message} (${count} times)`);
   }
 
-  /**
-   * Records a problem, and returns it with its occurrence count.
-   * @param describe returns the message text that follows the client's name; called only for the first occurrence
-   */
-  record(
-    kind: ClientProblemKind,
-    connection: ClientIdentity,
-    clientId: string,
-    describe: () => string,
-    subject: ProblemSubject = {},
-  ): ClientProblem {
-    const { remoteAddress: address } = connection;
-    const reportedClientId = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
+  /** Records a problem, and returns it with its occurrence count. */
+  #record({ kind, client, clientId, describe, subject = {} }: ProblemReport): ClientProblem {
+    const { remoteAddress: address } = client;
+    const reportedClientId = client.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
     const key = keyOf(kind, address, reportedClientId, subject);
     const nowMs = this.#clock.nowMs();
     const existing = this.#problems.get(key);
@@ -97,7 +88,7 @@ export class ClientProblems {
             clientId: truncateName(reportedClientId),
             address,
             subject,
-            message: `${formatClient(connection, clientId)} ${describe()}`,
+            message: `${formatClient(client, clientId)} ${describe()}`,
             firstMs: nowMs,
             lastMs: nowMs,
             count: 1,
@@ -176,7 +167,7 @@ export class ClientProblems {
   /** Drops a problem that has proved wrong. */
   withdraw(
     kind: ClientProblemKind,
-    { remoteAddress, clientId }: Pick<ConnectionInfo, 'remoteAddress' | 'clientId'>,
+    { remoteAddress, clientId }: ClientIdentity & { readonly clientId: string },
     subject: ProblemSubject = {},
   ): void {
     if (this.#problems.size > 0) this.#problems.delete(keyOf(kind, remoteAddress, clientId, subject));

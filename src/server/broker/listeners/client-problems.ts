@@ -3,7 +3,6 @@ import type { Logger } from '../../../common/base/logger.ts';
 import type { LeniencyId } from '../../../common/configs/leniencies.ts';
 import type { Operation, ResourceType } from '../../../common/protocol/acls.ts';
 import type { Quota } from '../../../common/security/quotas/quota-table.ts';
-import type { ConnectionInfo } from './connection-info.ts';
 
 /** The kinds of problems between a client and a broker that only the broker can see. */
 export type ClientProblemKind =
@@ -59,7 +58,12 @@ export interface ProblemSubject {
 }
 
 /** The address and the library of a client, for log lines. */
-export type ClientIdentity = Pick<ConnectionInfo, 'remoteAddress' | 'clientSoftwareName' | 'clientSoftwareVersion'>;
+export interface ClientIdentity {
+  readonly remoteAddress: string;
+  /** Missing before the first request, and for an HTTP client. */
+  readonly clientSoftwareName?: string;
+  readonly clientSoftwareVersion?: string;
+}
 
 /** One occurrence of a problem. */
 export interface ProblemReport {
@@ -133,7 +137,7 @@ export function denialReport(
 
 /** Example: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
 export function formatClient(
-  { clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity,
+  { clientSoftwareName = 'unknown', clientSoftwareVersion, remoteAddress }: ClientIdentity,
   clientId: string,
 ) {
   const name = clientId === '' ? 'a client' : `client ${quoteName(clientId)}`;

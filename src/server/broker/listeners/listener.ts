@@ -287,13 +287,11 @@ export class Listener {
 
   #recordRejection(remoteAddress: string, rejection: string): void {
     const { problems, logger } = this.#options;
-    const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
-    const describe = () => `has its connection rejected: ${rejection}`;
     problems.onClientProblem({
       kind: 'connection-closed',
-      client,
+      client: { remoteAddress },
       clientId: '',
-      describe,
+      describe: () => `has its connection rejected: ${rejection}`,
       subject: { reason: rejection },
       logger,
     });

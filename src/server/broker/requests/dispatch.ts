@@ -7,14 +7,14 @@ import type { Reader } from '../../../common/protocol/reader.ts';
 import { APIS_WITH_REMOVED_VERSIONS } from '../../../common/protocol/removed-versions.ts';
 import { includesVersion } from '../../../common/protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../../common/security/acls/authorizer.ts';
-import type { KafkaPrincipal } from '../../../common/security/principal.ts';
+import { formatPrincipal, type KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { RequestMeter } from '../../../common/security/quotas/request-meter.ts';
+import { type DeniedPermission, denialReport, formatDenial } from '../listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerType, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
 import { rejectRemovedVersion, reportRemovedVersion } from './old-clients.ts';
 import { Access } from './permissions.ts';
-import { reportDenial } from './rejected-clients.ts';
 import { ReportingSink } from './reporting-sink.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
@@ -215,6 +215,7 @@ class DispatchContext implements RequestContext {
   readonly access: Access;
   readonly quotaMeter: RequestMeter | undefined;
   body: object | undefined;
+  denials?: Map<string, string>;
   readonly #client: ForwardedClient | undefined;
 
   constructor(
@@ -241,8 +242,22 @@ class DispatchContext implements RequestContext {
         : new Access(
             authorizer.permissionsOf(this.principal, this.#clientAddress),
             handler.declaredOperations,
-            (...denied) => reportDenial(services, handler.name, this, ...denied),
+            (operation, resourceType, name) =>
+              this.#reportDenial(services, handler.name, {
+                principal: formatPrincipal(this.principal),
+                operation,
+                resourceType,
+                name,
+              }),
           );
+  }
+
+  /** Logs an authorization failure and records it for the doctor. */
+  #reportDenial({ diagnostics, monitoring }: BrokerServices, api: string, denied: DeniedPermission): void {
+    this.denials ??= new Map();
+    this.denials.set(denied.name, formatDenial(denied));
+    const client = { ...this.connection, remoteAddress: this.#clientAddress };
+    diagnostics.onClientProblem(denialReport(monitoring.loggers.of('authorizer'), client, this.clientId, api, denied));
   }
 
   get apiVersion(): number {

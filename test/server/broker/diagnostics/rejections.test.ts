@@ -204,7 +204,8 @@ test('rejections that find no room are counted, and normal work takes no room fr
 test('problems of clients that find no room are counted', () => {
   const { clock, first } = ledger();
   const problems = new ClientProblems(clock);
-  for (let n = 0; n < 250; n++) problems.record('tls-client', first, `client-${n}`, () => 'uses TLS');
+  for (let n = 0; n < 250; n++)
+    problems.report({ kind: 'tls-client', client: first, clientId: `client-${n}`, describe: () => 'uses TLS' });
   expect(problems.all().reduce((sum, { count }) => sum + count, 0)).toBe(250);
 });
 
