@@ -12,7 +12,6 @@ import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts'
 import type { NodeContext } from './config/node-context.ts';
 import { buildDiagnostics } from './diagnostics/diagnostics.ts';
 import { ReplicaRecorders } from './diagnostics/replica-recorders.ts';
-import { shareListener } from './diagnostics/share-listener.ts';
 import { Groups } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
 import { compactionHistory } from './kraft/config-history.ts';
@@ -88,7 +87,12 @@ export function buildComponents(context: NodeContext, options: NodeComponentsOpt
     lifecycle.configsChanged();
   });
   const monitoredContext = { ...context, fileSystem: logManager.fileSystem };
-  const replicas = new ReplicaRecorders(context, (): number => replicaManager.replicaCount);
+  const replicas = new ReplicaRecorders({
+    clock,
+    logger,
+    image,
+    replicaCount: (): number => replicaManager.replicaCount,
+  });
   const replicaManager = buildReplicaManager(monitoredContext, logManager, network, kraft, replicas.listener);
   const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
   // This listener comes first, so that a coordinator loads the restored markers.
@@ -247,7 +251,7 @@ function buildFeatures(
         persister,
         purgatory,
         ...deliveryOptions,
-        diagnostics: shareListener(context, diagnostics),
+        diagnostics: diagnostics.shares.listener,
       }),
   );
   replicaManager.onLeadershipChange((partition, isLeader) => {

@@ -2,7 +2,7 @@
 import { type SampleSeries, stepOf } from '../../common/base/metric-history.ts';
 import type { OffsetSlot } from '../group-coordinator/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
-import type { LeaderChange } from './diagnostics/recent-traffic.ts';
+import type { LeaderChange } from './diagnostics/replica-recorders.ts';
 import type { NodeComponents } from './node-components.ts';
 
 /** The first and the last step of a query. */
@@ -50,16 +50,15 @@ export interface RecentView {
 
 export function recentView(
   image: MetadataReader,
-  { replicaManager, diagnostics, groups: { coordinator } }: NodeComponents,
+  { replicaManager, diagnostics: { replicas: recorders, shares }, groups: { coordinator } }: NodeComponents,
 ): RecentView {
-  const { recentTraffic } = diagnostics.replicas;
   const firstKnownStepOf = ({ firstKnownStep }: { readonly firstKnownStep: number }): number =>
-    Math.max(firstKnownStep, stepOf(recentTraffic.startMs));
+    Math.max(firstKnownStep, stepOf(recorders.startMs));
   return {
-    startMs: recentTraffic.startMs,
+    startMs: recorders.startMs,
     topic(topic, steps) {
-      const topicTotals = recentTraffic.totalsOf(topic);
-      const [histories = []] = recentTraffic.totals.read(...steps, (sums) => sums === topicTotals).values();
+      const topicTotals = recorders.topicTotals.get(topic);
+      const [histories = []] = recorders.totals.read(...steps, (sums) => sums === topicTotals).values();
       const currentValues = [
         topicTotals?.recordsIn,
         topicTotals?.bytesIn,
@@ -67,23 +66,21 @@ export function recentView(
         topicTotals?.bytesOut,
       ];
       const sums = currentValues.map((current = 0, column) => ({ past: histories[column] ?? [], present: current }));
-      return { firstKnownStep: firstKnownStepOf(recentTraffic.totals), sums };
+      return { firstKnownStep: firstKnownStepOf(recorders.totals), sums };
     },
     logs(topic, steps) {
-      const topicTotals = recentTraffic.totalsOf(topic);
-      const histories = recentTraffic.offsets.read(...steps, ({ totals }) => totals === topicTotals);
-      const replicas = (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
-        const replica = replicaManager.get(topic, partition);
-        if (replica === undefined) return [];
-        const [starts = [], ends = []] = histories.get(diagnostics.replicas.of(replica).recentOffsets) ?? [];
+      const topicTotals = recorders.topicTotals.get(topic);
+      const histories = recorders.offsets.read(...steps, ({ totals }) => totals === topicTotals);
+      const replicas = replicaManager.replicasOf(topic).map((replica) => {
+        const [starts = [], ends = []] = histories.get(recorders.of(replica).recentOffsets) ?? [];
         const { logStartOffset, highWatermark } = replica.log;
         return {
-          partition,
+          partition: replica.partition,
           start: { past: starts, present: logStartOffset },
           end: { past: ends, present: highWatermark },
         };
       });
-      return { firstKnownStep: firstKnownStepOf(recentTraffic.offsets), replicas };
+      return { firstKnownStep: firstKnownStepOf(recorders.offsets), replicas };
     },
     commits(groupId, steps) {
       const partitionsBySlot = new Map<OffsetSlot, { readonly topic: string; readonly partition: number }>();
@@ -99,16 +96,16 @@ export function recentView(
       return { firstKnownStep: values.firstKnownStep, changes };
     },
     shareProgress(groupId, steps) {
-      const histories = recentTraffic.shares.read(...steps, (progress) => progress.groupId === groupId);
+      const histories = shares.progress.read(...steps, (progress) => progress.groupId === groupId);
       const changes = [...histories].flatMap(([{ topicId, partition }, [history = []]]) => {
         const topic = image.topicById(topicId)?.name;
         return topic === undefined ? [] : { topic, partition, past: history };
       });
-      return { firstKnownStep: firstKnownStepOf(recentTraffic.shares), changes };
+      return { firstKnownStep: firstKnownStepOf(shares.progress), changes };
     },
     leaderChanges(topic) {
       const id = image.topic(topic)?.id;
-      return recentTraffic.leaderChanges.filter(({ topicId }) => topicId === id);
+      return recorders.leaderChanges.filter(({ topicId }) => topicId === id);
     },
   };
 }

@@ -56,7 +56,7 @@ test('a connection keeps its first partitions, and the last 100 closed connectio
   const topicId = 'orders' as Uuid;
   const fetchHistories = new FetchHistories();
   for (let partition = 0; partition < 3000; partition++) fetchHistories.recordFetch(topicId, partition, 0, 0);
-  expect([...fetchHistories.ofTopic(topicId)]).toHaveLength(MAX_TRACKED_PARTITIONS);
+  expect(fetchHistories.byTopic.get(topicId)?.size).toBe(MAX_TRACKED_PARTITIONS);
   const fetches = new FetchRecorder(systemClock, {} as ReplicaRecorders);
   for (let closedMs = 1; closedMs <= 300; closedMs++) {
     const connection = { clientId: 'worker', closedMs } as ConnectionInfo;

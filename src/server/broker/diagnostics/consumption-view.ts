@@ -1,6 +1,6 @@
 /**
  * Builds one broker's report on the consumption of some groups and topics: members, commits, fetches and deliveries.
- * The tools merge the reports of all brokers and evaluate them.
+ * The tools merge the reports of all brokers and evaluate them. All times in a report are wall-clock times.
  */
 
 import { mapInSteps, StepBudget, type Steps } from '../../../common/base/async/steps.ts';
@@ -17,14 +17,22 @@ import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
-import type { ShareConsumedRange } from './consumed-ranges.ts';
-import { type DeliveryView, deliveriesOf, type ReplicaDeliveriesView } from './delivery-view.ts';
+import type { DeliveryView, OffsetSample, ReplicaDeliveriesView } from './deliveries.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import type { ConsumerConnection } from './fetch-recorder.ts';
 import type { MissedSubscription } from './missed-subscriptions.ts';
 import type { RejectionSummary } from './rejections/rejection-counter.ts';
+import type { ShareConsumedRange } from './share-recorder.ts';
 
-export type { CommitSeries, DeliveryView, MemberSession, PartitionOwner, RejectionSummary, ReplicaDeliveriesView };
+export type {
+  CommitSeries,
+  DeliveryView,
+  MemberSession,
+  OffsetSample,
+  PartitionOwner,
+  RejectionSummary,
+  ReplicaDeliveriesView,
+};
 
 /** End offsets are reported for this many sampling steps: the last five minutes. */
 const END_OFFSET_HISTORY_STEPS = 60;
@@ -52,9 +60,6 @@ export interface DiagnosticsRequest {
   /** True to include the rejected requests of all clients. */
   readonly includeRejections?: boolean;
 }
-
-/** An offset at a time. All times in a report are wall-clock times. */
-export type OffsetSample = readonly [timeMs: number, offset: number];
 
 interface Client {
   readonly clientId: string;
@@ -156,13 +161,18 @@ export function* collectDiagnostics(
     fetchHistories: fetchHistoriesOf(context, topics, components),
     deliveries: (yield* mapInSteps(
       topics,
-      (topic) => deliveriesOf(context, components.replicaManager, components.diagnostics.replicas, topic),
+      (topic) =>
+        components.replicaManager
+          .replicasOf(topic)
+          .map((replica) =>
+            components.diagnostics.replicas.of(replica).deliveries.view(topic, replica.partition, context.nodeId),
+          ),
       budget,
     )).flat(),
     owners: topics.length === 0 ? [] : histories.ownersOf(topicNames),
     endOffsetHistories: yield* endOffsetHistoryOf(context, components, endOffsetTopics, budget),
     shares: sharePartitionsOf(context, components, groupIds),
-    shareRanges: components.diagnostics.shareRanges.of(new Set(groupIds)).flatMap((range) => {
+    shareRanges: components.diagnostics.shares.rangesOf(new Set(groupIds)).flatMap((range) => {
       const topic = context.image.topicById(range.topicId)?.name;
       return topic === undefined ? [] : { ...range, topic };
     }),
@@ -231,10 +241,10 @@ function fetchHistoriesOf(
       closedMs,
       readsCommitted: fetchHistories.readsCommitted,
     };
-    for (const id of fetchHistories.topicIds()) {
+    for (const [id, byPartition] of fetchHistories.byTopic) {
       const topic = namesById.get(id);
       if (topic === undefined) continue;
-      for (const [partition, history] of fetchHistories.ofTopic(id)) {
+      for (const [partition, history] of byPartition) {
         if (found.length === MAX_FETCH_HISTORIES) return;
         const lastMs = inLastFetch.get(topic)?.has(partition) ? fetchHistories.lastFetchMs : history.lastMs;
         found.push({ topic, partition, ...client, ...history, lastMs });
@@ -247,29 +257,29 @@ function fetchHistoriesOf(
 }
 
 function* endOffsetHistoryOf(
-  { clock, image }: NodeContext,
+  { clock }: NodeContext,
   { replicaManager, diagnostics: { replicas } }: DiagnosticsSources,
   topics: readonly string[],
   budget: StepBudget,
 ): Steps<BrokerDiagnostics['endOffsetHistories']> {
-  const { recentTraffic } = replicas;
   const nowMs = clock.nowMs();
-  const leaders = topics.flatMap((topic) =>
-    (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
-      const replica = replicaManager.get(topic, partition);
-      return replica?.isLeader ? { topic, partition, recentOffsets: replicas.of(replica).recentOffsets } : [];
-    }),
-  );
+  const leaders = topics
+    .flatMap((topic) => replicaManager.replicasOf(topic))
+    .filter(({ isLeader }) => isLeader)
+    .map((replica) => ({
+      topic: replica.topic,
+      partition: replica.partition,
+      recentOffsets: replicas.of(replica).recentOffsets,
+    }));
   if (leaders.length === 0) return [];
   const firstStep = Math.max(
     stepOf(nowMs) - END_OFFSET_HISTORY_STEPS,
-    recentTraffic.offsets.firstKnownStep,
-    stepOf(recentTraffic.startMs),
+    replicas.offsets.firstKnownStep,
+    stepOf(replicas.startMs),
   );
-  const timeOf = (index: number): number =>
-    Math.min(nowMs, Math.max(recentTraffic.startMs, (firstStep + index) * STEP_MS));
+  const timeOf = (index: number): number => Math.min(nowMs, Math.max(replicas.startMs, (firstStep + index) * STEP_MS));
   const selected = new Set(leaders.map(({ recentOffsets }) => recentOffsets));
-  const series = recentTraffic.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
+  const series = replicas.offsets.read(firstStep, stepOf(nowMs), (ends) => selected.has(ends));
   const endOffsets = leaders.map(({ recentOffsets }) => recentOffsets.endOffset);
   return yield* mapInSteps(
     leaders,
@@ -293,7 +303,7 @@ function sharePartitionsOf({ clock, image }: NodeContext, components: Diagnostic
         ?.leadersOf(groupId)
         .filter(({ sharePartition }) => sharePartition !== undefined) ?? [];
     if (loaded.length === 0) return [];
-    const progress = components.diagnostics.replicas.recentTraffic.shares.read(
+    const progress = components.diagnostics.shares.progress.read(
       step - SHARE_IDLE_STEPS,
       step,
       (it) => it.groupId === groupId,

@@ -16,7 +16,7 @@ const FULL_BACKOFF_MS = 1000;
 const NONE: readonly never[] = [];
 
 /** An offset at a time. Times are those of the wall clock. */
-type OffsetSample = readonly [timeMs: number, offset: number];
+export type OffsetSample = readonly [timeMs: number, offset: number];
 
 export interface DeliveryEnvironment {
   readonly clock: Clock;
@@ -45,6 +45,26 @@ export interface Delivery {
   nextOffset: number;
   /** The time of that response; 0 before the first. */
   sentMs: number;
+}
+
+/** A delivery as plain JSON. */
+export interface DeliveryView extends Omit<Delivery, 'recipient' | 'nextOffset'> {
+  readonly nodeId: number;
+  readonly clientId: string;
+  /** Identifies the consumer's connection; unique only within one replica. */
+  readonly connection: number;
+  readonly connectedMs: number;
+  readonly closedMs: number | null;
+  /** Always empty. The tools of release 0.5.0 read it. */
+  readonly rewinds?: readonly never[];
+}
+
+export interface ReplicaDeliveriesView
+  extends Pick<Deliveries, 'completeSinceMs' | 'completeFromOffset' | 'testStartOffset' | 'deletions'> {
+  readonly topic: string;
+  readonly partition: number;
+  readonly nodeId: number;
+  readonly all: readonly DeliveryView[];
 }
 
 export class Deliveries {
@@ -114,6 +134,20 @@ export class Deliveries {
     const nowMs = this.#environment.clock.nowMs();
     this.deletions = [...this.deletions.slice(1 - MAX_DELETIONS), [nowMs, this.#logStartOffset]];
     this.#logStartOffset = logStartOffset;
+  }
+
+  view(topic: string, partition: number, nodeId: number): ReplicaDeliveriesView {
+    const all = this.all.map(({ recipient, nextOffset: _, ...delivery }) => ({
+      ...delivery,
+      nodeId,
+      clientId: recipient.clientId,
+      connection: this.all.findIndex((other) => other.recipient === recipient),
+      connectedMs: recipient.connectedMs,
+      closedMs: recipient.closedMs ?? null,
+      rewinds: [],
+    }));
+    const { completeSinceMs, completeFromOffset, testStartOffset, deletions } = this;
+    return { topic, partition, nodeId, completeSinceMs, completeFromOffset, testStartOffset, deletions, all };
   }
 
   #lastOf(recipient: FetchRecipient): Delivery | undefined {

@@ -11,7 +11,6 @@ import type { BrokerChannel } from '../peers/broker-channel.ts';
 import type { DiagnosticsListener } from '../requests/diagnostics-listener.ts';
 import type { TopicIdNames } from '../requests/topic-id-names.ts';
 import { checkAdvertisedAddress, recordAddressProblems } from './address-problems.ts';
-import { ShareConsumedRanges } from './consumed-ranges.ts';
 import { FetchRecorder } from './fetch-recorder.ts';
 import { LeniencyTracker } from './leniency-tracker.ts';
 import { MissedSubscriptions } from './missed-subscriptions.ts';
@@ -19,6 +18,7 @@ import { ClientProblems } from './problem-tracker.ts';
 import { ProducerHistory } from './producer-history.ts';
 import { RejectionTracker } from './rejections/rejection-tracker.ts';
 import type { ReplicaRecorders } from './replica-recorders.ts';
+import { ShareRecorder } from './share-recorder.ts';
 
 const MAX_BLOCKED_CLIENTS = 100;
 
@@ -51,7 +51,7 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
   const fetches = new FetchRecorder(clock, replicas);
   const producers = new ProducerHistory();
   const missedSubscriptions = new MissedSubscriptions();
-  const shareRanges = new ShareConsumedRanges();
+  const shares = new ShareRecorder(context, replicas);
   // Code that waits for a group must not treat these as clients that never ask for their position.
   const blockedClients = new Map<string, { clientId: string; host: string; untilMs: number }>();
   const leniencies = new LeniencyTracker({ image, replicaManager, problems });
@@ -114,7 +114,7 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
   /** Drops what was recorded during earlier tests. */
   const clear = (): void => {
     groupHistories.clearHistory();
-    shareRanges.clearArchivedRecords();
+    shares.clearDrops();
     fetches.closedConsumers = [];
     blockedClients.clear();
     // Turns pending warnings about behavior that Apache Kafka would reject into problems, so that they are cleared too.
@@ -135,6 +135,6 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
     producers,
     missedSubscriptions,
     blockedClients,
-    shareRanges,
+    shares,
   };
 }

@@ -84,7 +84,7 @@ export class FetchHistories {
   readsCommitted = false;
   /** The wall-clock time of the connection's last fetch. */
   lastFetchMs = 0;
-  readonly #byTopic = new Map<Uuid, Map<number, FetchHistory>>();
+  readonly byTopic = new Map<Uuid, Map<number, FetchHistory>>();
   #size = 0;
 
   constructor(clientId = '', connectedMs = 0) {
@@ -92,15 +92,7 @@ export class FetchHistories {
   }
 
   find(topicId: Uuid, partition: number): FetchHistory | undefined {
-    return this.#byTopic.get(topicId)?.get(partition);
-  }
-
-  topicIds(): Iterable<Uuid> {
-    return this.#byTopic.keys();
-  }
-
-  ofTopic(topicId: Uuid): Iterable<readonly [number, FetchHistory]> {
-    return this.#byTopic.get(topicId) ?? [];
+    return this.byTopic.get(topicId)?.get(partition);
   }
 
   recordFetch(topicId: Uuid, partition: number, offset: number, nowMs: number): void {
@@ -109,7 +101,7 @@ export class FetchHistories {
       if (this.#size === MAX_TRACKED_PARTITIONS) return;
       this.#size++;
       history = new FetchHistory(offset, nowMs);
-      getOrInsert(this.#byTopic, topicId, () => new Map()).set(partition, history);
+      getOrInsert(this.byTopic, topicId, () => new Map()).set(partition, history);
     }
     history.recordFetch(offset, nowMs);
   }

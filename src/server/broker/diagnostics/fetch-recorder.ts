@@ -1,11 +1,11 @@
 import { classifyClient } from '../../../common/base/client-ids.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import * as batch from '../../../common/records/record-batch.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { SentRecords } from '../requests/diagnostics-listener.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import { FetchHistories } from './fetch-history.ts';
-import { recordCountOf } from './recent-traffic.ts';
 import type { ReplicaRecorders } from './replica-recorders.ts';
 
 const MAX_CLOSED_CONSUMERS = 100;
@@ -69,4 +69,19 @@ export class FetchRecorder {
     this.histories.set(consumer, histories);
     this.closedConsumers = [...this.closedConsumers.slice(1 - MAX_CLOSED_CONSUMERS), consumer];
   }
+}
+
+/** Counts the records in complete batches from `fetchOffset` on, using the batch headers. Skips control batches. */
+function recordCountOf(chunks: readonly Buffer[], fetchOffset: number): number {
+  let count = 0;
+  for (const bytes of chunks) {
+    for (let at = 0; at + batch.BATCH_HEADER_SIZE <= bytes.length; at += batch.batchSizeBytes(bytes, at)) {
+      if (batch.magic(bytes, at) !== batch.CURRENT_MAGIC || at + batch.batchSizeBytes(bytes, at) > bytes.length)
+        return count;
+      if (batch.isControl(bytes, at)) continue;
+      const inBatch = batch.recordCount(bytes, at);
+      count += at > 0 ? inBatch : Math.max(0, Math.min(inBatch, batch.lastOffset(bytes, at) + 1 - fetchOffset));
+    }
+  }
+  return count;
 }

@@ -153,6 +153,11 @@ export class ReplicaManager {
     return this.#partitions.get(topic)?.[partition];
   }
 
+  /** The replicas of a topic on this broker, by ascending partition. */
+  replicasOf(topic: string): Partition[] {
+    return this.#partitions.get(topic)?.filter((partition) => partition !== undefined) ?? [];
+  }
+
   /**
    * The partition. Throws UNKNOWN_TOPIC_OR_PARTITION when it does not exist in the cluster, NOT_LEADER_OR_FOLLOWER when
    * this broker has no replica of it, and KAFKA_STORAGE_ERROR when its data dir has failed.

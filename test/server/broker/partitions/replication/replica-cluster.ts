@@ -110,7 +110,7 @@ export class SimulatedBroker {
     this.replicaManager = new ReplicaManager({
       ...common,
       fileSystem,
-      diagnostics: new ReplicaRecorders(common, () => 1).listener,
+      diagnostics: new ReplicaRecorders({ ...common, replicaCount: () => 1 }).listener,
       fence: (isFenced) => {
         this.wantsFence = isFenced;
       },
