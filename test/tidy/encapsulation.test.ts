@@ -11,7 +11,7 @@ test('only tests use the internals of a broker', () => {
 });
 
 test("only the diagnostics and the views read the coordinator's histories", () => {
-  expect(pathsWith(/\.events\.(?:histories|eventsOf)\b|\bcoordinator\.(?:events;|recentCommits\b)/).sort()).toEqual([
+  expect(pathsWith(/\.events\.(?:histories|eventsOf|recentCommits)\b|\bcoordinator\.events;/).sort()).toEqual([
     'server/broker/diagnostics/consumption-view.ts',
     'server/broker/facades.ts',
     'server/broker/node-components.ts',

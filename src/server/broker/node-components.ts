@@ -2,7 +2,6 @@ import { SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../common/base/interna
 import { Lazy } from '../../common/base/lazy.ts';
 import { storageError } from '../../common/base/system/files/storage-error.ts';
 import { NodeNetwork } from '../../common/network/node-network.ts';
-import type { RemovedMember } from '../group-coordinator/disconnected-members.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { FailedDirectory } from '../log/log-manager-options.ts';
 import { RESOURCE_BROKER, RESOURCE_CLIENT_METRICS } from '../metadata/metadata-image.ts';
@@ -12,7 +11,7 @@ import { type HostAndPort, updateDynamicConfigs } from './config/node-config.ts'
 import type { NodeContext } from './config/node-context.ts';
 import { buildDiagnostics } from './diagnostics/diagnostics.ts';
 import { ReplicaRecorders } from './diagnostics/replica-recorders.ts';
-import { Groups } from './groups/groups.ts';
+import { Groups, type GroupsDependencies } from './groups/groups.ts';
 import { buildKraft, type KraftComponents, type KraftOptions } from './kraft/build-kraft.ts';
 import { compactionHistory } from './kraft/config-history.ts';
 import { addressesOf } from './kraft/open-metadata-log.ts';
@@ -224,9 +223,9 @@ function buildFeatures(
   const shareState = new Lazy(() => new ShareState(context, { coordinators, autoTopics, channel: stateChannel }));
   const persister = persisterOf(shareState);
   const endOffsets = createEndOffsetsFetcher(brokers.open('share-lag'));
-  const removalListener = {
-    onRemoved: (member: RemovedMember): void => diagnostics.listener.onMemberRemoved(member),
-    onAlive: (member: RemovedMember): void => diagnostics.listener.onRemovedMemberAlive(member),
+  const removalListener: GroupsDependencies['removalListener'] = {
+    onRemoved: (member) => diagnostics.listener.onMemberRemoved(member),
+    onAlive: (member) => diagnostics.listener.onRemovedMemberAlive(member),
   };
   const groups = new Groups(context, { coordinators, persister, endOffsets, listeners, removalListener });
   const diagnostics = buildDiagnostics(context, {

@@ -88,7 +88,7 @@ export function recentView(
         for (const [topic, slots] of offsets.offsetsOf(groupId) ?? [])
           for (const [partition, slot] of slots) partitionsBySlot.set(slot, { topic, partition });
       }
-      const { values } = coordinator.recentCommits;
+      const { values } = coordinator.events.recentCommits;
       const histories = values.read(...steps, (slot) => partitionsBySlot.has(slot));
       const changes = [...partitionsBySlot].flatMap(
         ([slot, topicPartition]) => histories.get(slot)?.map((history) => ({ ...topicPartition, past: history })) ?? [],

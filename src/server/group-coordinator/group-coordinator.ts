@@ -1,7 +1,6 @@
 import { collector } from '../../common/base/collector.ts';
 import { groupBy } from '../../common/base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../../common/base/internal-topics.ts';
-import { isolateListener } from '../../common/base/isolate-listener.ts';
 import type { KafkaError } from '../../common/base/kafka-error.ts';
 import { memoize } from '../../common/base/once-per-key.ts';
 import type { Uuid } from '../../common/base/uuid.ts';
@@ -57,7 +56,6 @@ import {
   resolveTopics,
   withTopicIds,
 } from './offsets/fetch-request.ts';
-import { type CommitListener, RecentCommits } from './offsets/recent-commits.ts';
 import { commitInTransaction, type VerifyProducer } from './offsets/transactional-commit.ts';
 import { errorResponse, errorResponseWithMessage, withNullableProtocolName } from './responses.ts';
 import { GroupShard } from './shard.ts';
@@ -98,7 +96,6 @@ export class GroupCoordinator {
   readonly runtime: CoordinatorRuntime<GroupShard>;
   /** The newest events of the groups. */
   readonly events: GroupEvents;
-  readonly recentCommits: RecentCommits;
   /** A test API hook, called before a request with which a member may join. It may throw KafkaError. */
   beforeJoin: ((join: JoinInfo) => void) | undefined;
   /** A test API hook, called before a heartbeat. */
@@ -112,17 +109,12 @@ export class GroupCoordinator {
     const topicHashes = new TopicHashes(metadata);
     this.#options = options;
     this.events = new GroupEvents(options.clock, options.logger);
-    this.recentCommits = new RecentCommits(options.clock);
-    const commitListener = isolateListener<CommitListener>(options.logger, {
-      beforeCommit: (...commit) => this.recentCommits.beforeCommit(...commit),
-    });
     this.runtime = new CoordinatorRuntime({
       ...options,
       topic: OFFSETS_TOPIC,
       commitTimeoutMs: config.offsetsCommitTimeoutMs,
       messageMaxBytes: () => config.messageMaxBytes,
-      createState: (services) =>
-        new GroupShard(services, { ...options, topicHashes, events: this.events, commitListener }),
+      createState: (services) => new GroupShard(services, { ...options, topicHashes, events: this.events }),
     });
   }
 

@@ -3,6 +3,7 @@ import { isolateListener } from '../../common/base/isolate-listener.ts';
 import type { Logger } from '../../common/base/logger.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
 import { GroupHistories } from './group-history.ts';
+import { type CommitListener, RecentCommits } from './offsets/recent-commits.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
@@ -40,7 +41,7 @@ type Details = Partial<Pick<GroupCoordinatorEvent, 'memberId' | 'clientId' | 'ge
 };
 
 /** The part of the diagnostics listener that gets the events of the coordinator. */
-interface HistoryListener {
+interface HistoryListener extends CommitListener {
   readonly onGroupEvent: (groupId: string, kind: GroupEventKind, text: string, details: Details) => void;
   readonly onAwaitingRebalance: GroupHistories['recordAwaitingRebalance'];
   readonly onCommit: GroupHistories['recordCommit'];
@@ -60,8 +61,9 @@ const MAX_PARTITIONS = 50;
  * histories.
  */
 export class GroupEvents {
-  /** Only for the diagnostics. The coordinator writes through {@link listener}, and reads nothing. */
+  /** These two are only for the diagnostics. The coordinator writes through {@link listener}, and reads nothing. */
   readonly histories: GroupHistories;
+  readonly recentCommits: RecentCommits;
   readonly listener: HistoryListener;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -73,10 +75,12 @@ export class GroupEvents {
     this.#clock = clock;
     this.#logger = logger;
     this.histories = new GroupHistories(clock);
+    this.recentCommits = new RecentCommits(clock);
     this.listener = isolateListener<HistoryListener>(logger, {
       onGroupEvent: (...event) => this.#record(...event),
       onAwaitingRebalance: (...member) => this.histories.recordAwaitingRebalance(...member),
       onCommit: (...commit) => this.histories.recordCommit(...commit),
+      beforeCommit: (...commit) => this.recentCommits.beforeCommit(...commit),
       onGroupRemoved: (groupId) => this.histories.remove(groupId),
       onTopicDeleted: (...topic) => this.histories.onTopicDeleted(...topic),
     });

@@ -118,8 +118,7 @@ class TrackedGroup {
   endedSessions: MemberSession[] = [];
   /** The sequence number of the last event. */
   sequence = 0;
-  rebalancesMs: number[] = [];
-  rebalanceSequences: number[] = [];
+  rebalances: { readonly timeMs: number; readonly sequence: number }[] = [];
   deletedTopics: DeletedTopic[] = [];
   committer: GroupHistory['committer'] = null;
 
@@ -181,10 +180,8 @@ export class GroupHistories {
     if (kind === 'other') return;
     const group = this.#getOrCreate(event.groupId);
     const sequence = ++group.sequence;
-    if (kind === 'rebalance') {
-      group.rebalancesMs = [...group.rebalancesMs.slice(1 - MAX_HISTORY_ENTRIES), timeMs];
-      group.rebalanceSequences = [...group.rebalanceSequences.slice(1 - MAX_HISTORY_ENTRIES), sequence];
-    }
+    if (kind === 'rebalance')
+      group.rebalances = [...group.rebalances.slice(1 - MAX_HISTORY_ENTRIES), { timeMs, sequence }];
     if (memberId === null) return;
     // A member that joined under an earlier coordinator may fetch and leave before its next heartbeat.
     if (kind === 'left' && !group.hasSession(memberId))
@@ -293,19 +290,16 @@ export class GroupHistories {
   }
 
   historyOf(groupId: string): GroupHistory {
-    const { activeMembers, endedSessions, rebalancesMs, rebalanceSequences, topics, deletedTopics, committer } =
-      this.#groups.get(groupId) ?? new TrackedGroup();
-    const sessions = [...endedSessions, ...Array.from(activeMembers.values(), sessionOf)];
-    const topicsSinceMs = [...topics.values()];
+    const group = this.#groups.get(groupId) ?? new TrackedGroup();
     return {
       groupId,
-      sessions,
-      rebalancesMs,
-      rebalanceSequences,
-      topics: [...topics.keys()],
-      topicsSinceMs,
-      deletedTopics,
-      committer,
+      sessions: [...group.endedSessions, ...Array.from(group.activeMembers.values(), sessionOf)],
+      rebalancesMs: group.rebalances.map(({ timeMs }) => timeMs),
+      rebalanceSequences: group.rebalances.map(({ sequence }) => sequence),
+      topics: [...group.topics.keys()],
+      topicsSinceMs: [...group.topics.values()],
+      deletedTopics: group.deletedTopics,
+      committer: group.committer,
     };
   }
 
@@ -336,8 +330,7 @@ export class GroupHistories {
   clearHistory(): void {
     for (const group of this.#groups.values()) {
       group.endedSessions = [];
-      group.rebalancesMs = [];
-      group.rebalanceSequences = [];
+      group.rebalances = [];
       group.deletedTopics = [];
       group.topics.clear();
     }

@@ -21,14 +21,12 @@ import { type DecodedGroupRecord, decodeRecord, valueVersion } from './group-rec
 import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expirationTombstones } from './offsets/expiry.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
-import type { CommitListener } from './offsets/recent-commits.ts';
 import type { ShardContext } from './shard-context.ts';
 import type { GroupCoordinatorOptions, GroupMetadataView } from './types.ts';
 
 interface GroupShardOptions extends GroupCoordinatorOptions {
   readonly topicHashes: TopicHashes;
   readonly events: GroupEvents;
-  readonly commitListener: CommitListener;
 }
 
 type OffsetRecord = Extract<DecodedGroupRecord, { kind: 'offsetCommit' }>;
@@ -68,7 +66,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.metadata = options.metadata;
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
-    this.offsets = new OffsetStore(options.commitListener);
+    this.offsets = new OffsetStore(options.events.listener);
     this.disconnectedMembers =
       options.disconnectedMembers && new DisconnectedMembers(this, options.disconnectedMembers);
   }

@@ -75,7 +75,7 @@ export interface BrokerServices
   readonly fetch: PickNodeContext<'maxFetchWaitMs'> & { readonly sessions: FetchSessionCache };
   readonly autoTopics: AutoTopicCreationManager;
   readonly leniencies: Leniencies;
-  readonly groups: Omit<GroupCoordinator, 'events' | 'recentCommits'>;
+  readonly groups: Omit<GroupCoordinator, 'events'>;
   readonly heartbeats: RecentHeartbeats;
   readonly share: { readonly coordinator: ShareCoordinator; readonly delivery: ShareDelivery };
   readonly transactions: Transactions & { readonly producerIds: ProducerIds };

@@ -45,7 +45,7 @@ function continuesSeries(series: CommitSeries, { memberId, connectedMs, clientId
 
 /** The series of one group. */
 export class CommitHistory {
-  #byTopic: Map<string, Map<number, CommitSeries[]>> | undefined;
+  readonly #byTopic = new Map<string, Map<number, CommitSeries[]>>();
   #partitionCount = 0;
 
   add(
@@ -57,7 +57,7 @@ export class CommitHistory {
     nowMs: number,
     peakOffset = 0,
   ): void {
-    const history = this.#byTopic?.get(topic)?.get(partition) ?? this.#addPartition(topic, partition);
+    const history = this.#byTopic.get(topic)?.get(partition) ?? this.#addPartition(topic, partition);
     const last = history.at(-1);
     if (last !== undefined && beforeOffset !== null && continuesSeries(last, committer)) {
       if (offset > last.highestOffset) last.highestOffset = offset;
@@ -85,18 +85,17 @@ export class CommitHistory {
 
   /** Copies of the series of a partition, oldest first. */
   seriesOf(topic: string, partition: number): CommitSeries[] {
-    return (this.#byTopic?.get(topic)?.get(partition) ?? []).map((series) => ({ ...series }));
+    return (this.#byTopic.get(topic)?.get(partition) ?? []).map((series) => ({ ...series }));
   }
 
   /** Returns false when the group had not committed in the topic. */
   removeTopic(topic: string): boolean {
-    this.#partitionCount -= this.#byTopic?.get(topic)?.size ?? 0;
-    return this.#byTopic?.delete(topic) ?? false;
+    this.#partitionCount -= this.#byTopic.get(topic)?.size ?? 0;
+    return this.#byTopic.delete(topic);
   }
 
   #addPartition(topic: string, partition: number): CommitSeries[] {
     const history: CommitSeries[] = [];
-    this.#byTopic ??= new Map();
     getOrInsert(this.#byTopic, topic, () => new Map()).set(partition, history);
     this.#partitionCount++;
     return history;
