@@ -1,6 +1,5 @@
 /** Time series of a broker's last 15 minutes, for the charts of the web UI. A step is a fixed-length time bucket. */
 import { type SampleSeries, stepOf } from '../../common/base/metric-history.ts';
-import type { OffsetSlot } from '../group-coordinator/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { LeaderChange } from './diagnostics/replica-recorders.ts';
 import type { NodeComponents } from './node-components.ts';
@@ -83,15 +82,12 @@ export function recentView(
       return { firstKnownStep: firstKnownStepOf(recorders.offsets), replicas };
     },
     commits(groupId, steps) {
-      const partitionsBySlot = new Map<OffsetSlot, { readonly topic: string; readonly partition: number }>();
-      for (const { offsets } of coordinator.runtime.activeStates) {
-        for (const [topic, slots] of offsets.offsetsOf(groupId) ?? [])
-          for (const [partition, slot] of slots) partitionsBySlot.set(slot, { topic, partition });
-      }
+      const offsets = [...coordinator.runtime.activeStates].flatMap((shard) => shard.offsets.slotsOf(groupId));
+      const slots = new Set(offsets.map(({ slot }) => slot));
       const { values } = coordinator.events.recentCommits;
-      const histories = values.read(...steps, (slot) => partitionsBySlot.has(slot));
-      const changes = [...partitionsBySlot].flatMap(
-        ([slot, topicPartition]) => histories.get(slot)?.map((history) => ({ ...topicPartition, past: history })) ?? [],
+      const histories = values.read(...steps, (slot) => slots.has(slot));
+      const changes = offsets.flatMap(
+        ({ topic, partition, slot }) => histories.get(slot)?.map((past) => ({ topic, partition, past })) ?? [],
       );
       return { firstKnownStep: values.firstKnownStep, changes };
     },

@@ -304,9 +304,11 @@ export class GroupHistories {
   }
 
   /** The members of all groups that received an assignment at or after `timeMs`. */
-  *assignedSince(timeMs: number): Generator<MemberSession> {
-    for (const { activeMembers } of this.#groups.values())
-      for (const member of activeMembers.values()) if (member.session.assignedMs >= timeMs) yield sessionOf(member);
+  assignedSince(timeMs: number): MemberSession[] {
+    return [...this.#groups.values()]
+      .flatMap(({ activeMembers }) => [...activeMembers.values()])
+      .filter(({ session }) => session.assignedMs >= timeMs)
+      .map(sessionOf);
   }
 
   /** Called when a group is deleted, or gets another coordinator. */

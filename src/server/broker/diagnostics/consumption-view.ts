@@ -176,7 +176,7 @@ export function* collectDiagnostics(
       const topic = context.image.topicById(range.topicId)?.name;
       return topic === undefined ? [] : { ...range, topic };
     }),
-    recentlyAssigned: topics.length === 0 ? [] : [...histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS)],
+    recentlyAssigned: topics.length === 0 ? [] : histories.assignedSince(nowMs - NEW_MEMBER_WINDOW_MS),
     blockedClients: [...components.diagnostics.blockedClients.values()],
     missedSubscriptions: components.diagnostics.missedSubscriptions.all.filter(({ existing }) =>
       existing.some((name) => topicNames.has(name)),
@@ -198,14 +198,12 @@ function coordinatedGroup(
   if (shard === undefined) return [];
   const { histories } = coordinator.events;
   const history = histories.historyOf(groupId);
-  const commits = [...(shard.offsets.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
-    Array.from(slots, ([partition, slot]) => ({
-      topic,
-      partition,
-      ...recentOffsetChanges(slot),
-      series: histories.commitSeriesOf(groupId, topic, partition),
-    })),
-  );
+  const commits = shard.offsets.slotsOf(groupId).map(({ topic, partition, slot }) => ({
+    topic,
+    partition,
+    ...recentOffsetChanges(slot),
+    series: histories.commitSeriesOf(groupId, topic, partition),
+  }));
   const closed = history.sessions.filter(({ closedMs, end }) => closedMs !== null && end === null);
   const clientIds = new Set(closed.map(({ clientId }) => clientId));
   const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
@@ -285,17 +283,17 @@ function* endOffsetHistoryOf(
     leaders,
     ({ topic, partition, recentOffsets }, at) => {
       const all = [...(series.get(recentOffsets)?.[1] ?? []), endOffsets[at] ?? 0];
-      const samples: OffsetSample[] = [];
-      all.forEach((end, i) => {
-        if (end !== all[i - 1] || end !== all[i + 1]) samples.push([timeOf(i), end]);
-      });
+      // A sample between two equal ones adds nothing.
+      const samples = all.flatMap((end, i): OffsetSample[] =>
+        end === all[i - 1] && end === all[i + 1] ? [] : [[timeOf(i), end]],
+      );
       return { topic, partition, samples };
     },
     budget,
   );
 }
 
-function sharePartitionsOf({ clock, image }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {
+function sharePartitionsOf({ clock }: NodeContext, components: DiagnosticsSources, groupIds: readonly string[]) {
   const step = stepOf(clock.nowMs());
   return groupIds.flatMap((groupId) => {
     const loaded =
@@ -308,9 +306,12 @@ function sharePartitionsOf({ clock, image }: NodeContext, components: Diagnostic
       step,
       (it) => it.groupId === groupId,
     );
-    const names = new Set(Array.from(progress.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
-    return loaded.map(({ partition: { topic, partition } }) => {
-      return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
-    });
+    const moved = new Set(Array.from(progress.keys(), ({ topicId, partition }) => `${topicId} ${partition}`));
+    return loaded.map(({ partition: { topic, topicId, partition } }) => ({
+      groupId,
+      topic,
+      partition,
+      hasMoved: moved.has(`${topicId} ${partition}`),
+    }));
   });
 }

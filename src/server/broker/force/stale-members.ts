@@ -140,13 +140,10 @@ export class StaleMembers {
   }
 
   #commits(groupId: string): [name: string, offset: number][] {
-    return [...(this.#coordinator.runtime.stateFor(groupId).offsets.offsetsOf(groupId) ?? [])].flatMap(
-      ([topic, slots]) =>
-        Array.from(slots, ([partition, { latest }]): [string, number] => [
-          partitionName(topic, partition),
-          latest?.offset ?? 0,
-        ]),
-    );
+    return this.#coordinator.runtime
+      .stateFor(groupId)
+      .offsets.slotsOf(groupId)
+      .map(({ topic, partition, slot }) => [partitionName(topic, partition), slot.latest?.offset ?? 0]);
   }
 
   #beforeJoin({ groupId, memberId, topics, classicClient }: JoinInfo): void {

@@ -50,6 +50,13 @@ export class OffsetStore {
     this.#listener = listener;
   }
 
+  /** The offsets of a group as a flat list. */
+  slotsOf(groupId: string): { readonly topic: string; readonly partition: number; readonly slot: OffsetSlot }[] {
+    return [...(this.offsetsOf(groupId) ?? [])].flatMap(([topic, slots]) =>
+      Array.from(slots, ([partition, slot]) => ({ topic, partition, slot })),
+    );
+  }
+
   /** All offsets of a group by topic and partition. Every slot contains an offset. */
   offsetsOf(groupId: string): OffsetsByTopic | undefined {
     return this.#groups.get(groupId);
