@@ -7,16 +7,14 @@ import type { MetadataDelta } from '../../metadata/metadata-delta.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import type { ConnectionListener } from '../listeners/listeners.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
-import type { BrokerChannel } from '../peers/broker-channel.ts';
 import type { DiagnosticsListener } from '../requests/diagnostics-listener.ts';
-import type { TopicIdNames } from '../requests/topic-id-names.ts';
 import { checkAdvertisedAddress, recordAddressProblems } from './address-problems.ts';
 import { FetchRecorder } from './fetch-recorder.ts';
 import { LeniencyTracker } from './leniency-tracker.ts';
 import { MissedSubscriptions } from './missed-subscriptions.ts';
 import { ClientProblems } from './problem-tracker.ts';
 import { ProducerHistory } from './producer-history.ts';
-import { RejectionTracker } from './rejections/rejection-tracker.ts';
+import { RejectionTracker, type RejectionTrackerOptions } from './rejections/rejection-tracker.ts';
 import type { ReplicaRecorders } from './replica-recorders.ts';
 import { ShareRecorder } from './share-recorder.ts';
 
@@ -32,13 +30,10 @@ interface NodeListener extends DiagnosticsListener, ConnectionListener {
   onRemovedMemberAlive(member: RemovedMember): void;
 }
 
-interface Dependencies {
+interface Dependencies extends Pick<RejectionTrackerOptions, 'topicIdNames' | 'channel'> {
   readonly replicaManager: ReplicaManager;
   readonly replicas: ReplicaRecorders;
   readonly groupHistories: GroupHistories;
-  readonly topicIdNames: TopicIdNames;
-  /** For the search for rejected records in the replicas of other brokers. */
-  readonly channel: BrokerChannel;
 }
 
 export type Diagnostics = ReturnType<typeof buildDiagnostics>;
@@ -99,8 +94,7 @@ export function buildDiagnostics(context: NodeContext, dependencies: Dependencie
           toCreate.filter((name) => image.topic(name) !== undefined),
         );
       recordAddressProblems(problems, nodeId, request, response);
-      if (!allowAutoTopicCreation && topics !== null)
-        missedSubscriptions.record(request.connection, request.clientId, response, clock);
+      if (!allowAutoTopicCreation && topics !== null) missedSubscriptions.record(request, response, clock.nowMs());
     },
     onCoordinatorFound: (request, address) => checkAdvertisedAddress(problems, request, address, false),
     onJoinRequest: (...member) => groupHistories.recordJoinRequest(...member),

@@ -3,10 +3,9 @@
  * Metadata request before the join is the only evidence that it subscribes to more. Consumption diagnostics match that
  * request to a member.
  */
-import type { Clock } from '../../../common/base/clock.ts';
 import { ErrorCode } from '../../../common/protocol/error-codes.ts';
 import type { MetadataResponseInput } from '../../../common/protocol/messages/03-metadata.ts';
-import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import type { RequestContext } from '../requests/request-context.ts';
 
 const MAX_REQUESTS = 200;
 const MAX_TOPICS = 100;
@@ -26,10 +25,9 @@ export class MissedSubscriptions {
 
   /** Records the response to a Metadata request that has auto-creation disabled. */
   record(
-    { id, clientSoftwareName }: ConnectionInfo,
-    clientId: string,
+    { connection: { id, clientSoftwareName }, clientId }: RequestContext,
     { topics = [] }: MetadataResponseInput,
-    clock: Clock,
+    timeMs: number,
   ): void {
     if (topics.length < 2 || topics.length > MAX_TOPICS || !LIBRDKAFKA.test(clientSoftwareName)) return;
     const namesWith = (code: number): string[] =>
@@ -39,9 +37,6 @@ export class MissedSubscriptions {
     const isRepeated = (earlier: MissedSubscription): boolean =>
       earlier.connectionId === id && `${earlier.existing} ${earlier.missing}` === `${existing} ${missing}`;
     if (this.all.some(isRepeated)) return;
-    this.all = [
-      ...this.all.slice(1 - MAX_REQUESTS),
-      { clientId, connectionId: id, timeMs: clock.nowMs(), existing, missing },
-    ];
+    this.all = [...this.all.slice(1 - MAX_REQUESTS), { clientId, connectionId: id, timeMs, existing, missing }];
   }
 }

@@ -20,11 +20,15 @@ export const saslHandshake = defineHandler({
   handle({ diagnostics }, { mechanism }, { connection, clientId, apiVersion }, reply) {
     const { saslSession } = connection;
     if (saslSession === undefined) {
-      const describe = () =>
-        'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client';
       // `needless-login`: SASL on a listener without it. ottla's own protocol probe does that on purpose.
       if (clientId !== PROBE_ID)
-        diagnostics.onClientProblem({ kind: 'needless-login', client: connection, clientId, describe });
+        diagnostics.onClientProblem({
+          kind: 'needless-login',
+          client: connection,
+          clientId,
+          describe: () =>
+            'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client',
+        });
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
     saslSession.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);

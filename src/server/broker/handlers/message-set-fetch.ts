@@ -84,13 +84,12 @@ export class MessageSetFetch {
   #reportLargeBatch(partition: Partition, sizeBytes: number, maxBytes: number): void {
     const { diagnostics, logger } = this.#services;
     const { connection, clientId, apiVersion } = this.#context;
-    const describe = () =>
-      `is stuck in ${partition} at a batch of ${sizeBytes} bytes, because Fetch version ${apiVersion} gets none above its fetch size of ${maxBytes}. Raise that size`;
     diagnostics.onClientProblem({
       kind: 'old-client',
       client: connection,
       clientId,
-      describe,
+      describe: () =>
+        `is stuck in ${partition} at a batch of ${sizeBytes} bytes, because Fetch version ${apiVersion} gets none above its fetch size of ${maxBytes}. Raise that size`,
       subject: { topic: partition.topic },
       logger,
     });

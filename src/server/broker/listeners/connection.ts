@@ -247,14 +247,13 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
   // Invalid bytes before the first request may not come from a Kafka client, so they are not recorded as a problem.
   #rejectInvalidFrame(reason: string): void {
     const { problems, maxRequestBytes } = this.#options;
-    const describe = () =>
-      `is disconnected, because it sent a request that is malformed, or larger than socket.request.max.bytes (${maxRequestBytes})`;
     if (this.info.requestCount > 0 && this.#reader.maxFrameBytes === maxRequestBytes)
       problems.onClientProblem({
         kind: 'connection-closed',
         client: this.info,
         clientId: this.info.clientId,
-        describe,
+        describe: () =>
+          `is disconnected, because it sent a request that is malformed, or larger than socket.request.max.bytes (${maxRequestBytes})`,
         subject: { reason: 'size' },
       });
     this.close(reason);

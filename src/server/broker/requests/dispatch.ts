@@ -110,13 +110,12 @@ export class Dispatcher {
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
       const reason = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
-      const describe = () => `is disconnected, because ${reason}`;
       if (connection.requestCount > 0)
         diagnostics.onClientProblem({
           kind: 'connection-closed',
           client: connection,
           clientId: header.clientId ?? '',
-          describe,
+          describe: () => `is disconnected, because ${reason}`,
           subject: { reason },
         });
       throw new KafkaError('INVALID_REQUEST', reason);

@@ -73,6 +73,7 @@ interface SavedTopic {
 
 export interface RejectedWritesOptions extends PickNodeContext<'image'>, RejectedWritesFileOptions {
   readonly replicaManager: Pick<ReplicaManager, 'get'>;
+  /** For the search for rejected records in the replicas of other brokers. */
   readonly channel: BrokerChannel;
 }
 

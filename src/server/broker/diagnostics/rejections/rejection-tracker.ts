@@ -43,7 +43,7 @@ import {
   truncateString,
 } from './rejection-counter.ts';
 
-type Options = RejectedWritesOptions & BatchSources & PickNodeContext<'config'>;
+export type RejectionTrackerOptions = RejectedWritesOptions & BatchSources & PickNodeContext<'config'>;
 type Struct = Record<string, unknown>;
 
 /** A request for the metadata of more topics comes from a tool or a UI, not from a producer or consumer. */
@@ -73,14 +73,14 @@ const LOST_STATE_ERRORS: ReadonlySet<ErrorName> = new Set([
 export class RejectionTracker {
   readonly counter: RejectionCounter;
   readonly writes: RejectedWrites;
-  readonly #options: Options;
+  readonly #options: RejectionTrackerOptions;
   /** The names of the most recently deleted topics, oldest first; true for one that was deleted before {@link clear}. */
   readonly #deleted = new Map<string, boolean>();
   /** The most recent transactions that timed out, oldest first. */
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
   #clearedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: Options) {
+  constructor(options: RejectionTrackerOptions) {
     this.#options = options;
     this.counter = new RejectionCounter(options.clock);
     this.writes = new RejectedWrites(options);
