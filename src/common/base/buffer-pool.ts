@@ -26,7 +26,7 @@ function freeImmediately(buffer: ArrayBuffer): void {
 export class BufferPool {
   readonly #maxFreeBytes: number;
   /** Free buffers by the exponent of their size. */
-  readonly #free: Buffer[][] = [];
+  readonly #free: Buffer[][] = Array.from({ length: Math.log2(MAX_POOLED_BYTES) + 1 }, () => []);
   readonly #inUse = new WeakSet<ArrayBufferLike>();
   #freeBytes = 0;
 
@@ -44,7 +44,7 @@ export class BufferPool {
     if (sizeBytes < MIN_POOLED_BYTES) return Buffer.allocUnsafe(sizeBytes);
     const exponent = 32 - Math.clz32(sizeBytes - 1);
     const isPooled = sizeBytes <= MAX_POOLED_BYTES;
-    const free = isPooled ? this.#free[exponent]?.pop() : undefined;
+    const free = this.#free[exponent]?.pop();
     if (free !== undefined) this.#freeBytes -= free.length;
     const backing = free ?? Buffer.allocUnsafeSlow(isPooled ? 2 ** exponent : sizeBytes);
     this.#inUse.add(backing.buffer);
@@ -63,11 +63,7 @@ export class BufferPool {
       if (buffer instanceof ArrayBuffer) freeImmediately(buffer);
       return;
     }
-    const exponent = 31 - Math.clz32(byteLength);
-    const free = this.#free[exponent];
-    const backing = Buffer.from(buffer);
-    if (free === undefined) this.#free[exponent] = [backing];
-    else free.push(backing);
+    this.#free[31 - Math.clz32(byteLength)]?.push(Buffer.from(buffer));
     this.#freeBytes += byteLength;
   }
 }
