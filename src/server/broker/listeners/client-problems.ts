@@ -131,8 +131,14 @@ export function denialReport(
   request: string,
   denied: DeniedPermission,
 ): ProblemReport {
-  const describe = () => `is denied ${request}: ${formatDenial(denied)}`;
-  return { kind: 'not-allowed', client, clientId, describe, subject: { denied, request }, logger };
+  return {
+    kind: 'not-allowed',
+    client,
+    clientId,
+    describe: () => `is denied ${request}: ${formatDenial(denied)}`,
+    subject: { denied, request },
+    logger,
+  };
 }
 
 /** Example: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */

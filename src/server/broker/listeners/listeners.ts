@@ -113,7 +113,8 @@ export class Listeners {
   /** Serves the HTTP clients of the broker listeners; undefined = they are disconnected. */
   httpAcceptor: HttpAcceptorFunction | undefined;
   readonly #observers = new Set<RequestObserver>();
-  readonly #observerCalls: { observeRequest(call: () => void): void };
+  /** Runs a call of an observer, and never throws. */
+  readonly #observeRequest: (call: () => void) => void;
   #stopObserving = (): void => {};
 
   constructor(options: ListenersOptions) {
@@ -129,7 +130,7 @@ export class Listeners {
       onClientProblem: (report) => this.diagnostics?.onClientProblem(report),
       onRemovedFeature: (...report) => this.diagnostics?.onRemovedFeature(...report),
     };
-    this.#observerCalls = isolateListener(logger, { observeRequest: (call: () => void) => call() });
+    this.#observeRequest = isolateListener(logger, { observeRequest: (call: () => void) => call() }).observeRequest;
     const handleFrame: FrameHandler = (frame, connection, sink, channel) =>
       this.handleFrame(frame, connection, sink, channel);
     const clientQuotas = new ClientQuotas(...quotaWindows(config));
@@ -223,11 +224,10 @@ export class Listeners {
   }
 
   #wrapSink(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink) {
-    const { observeRequest } = this.#observerCalls;
     const callbacks: ReturnType<RequestObserver>[] = [];
-    for (const observer of this.#observers) observeRequest(() => callbacks.push(observer(frame, connection)));
+    for (const observer of this.#observers) this.#observeRequest(() => callbacks.push(observer(frame, connection)));
     const report = (response: readonly Uint8Array[] | undefined, disconnectReason?: string): void => {
-      for (const onResponse of callbacks) observeRequest(() => onResponse(response, disconnectReason));
+      for (const onResponse of callbacks) this.#observeRequest(() => onResponse(response, disconnectReason));
     };
     const observed: ResponseSink = {
       send: (chunks) => {

@@ -9,11 +9,16 @@ import { includesVersion } from '../../../common/protocol/versions.ts';
 import { ALL_PERMISSIONS } from '../../../common/security/acls/authorizer.ts';
 import { formatPrincipal, type KafkaPrincipal } from '../../../common/security/principal.ts';
 import type { RequestMeter } from '../../../common/security/quotas/request-meter.ts';
-import { type DeniedPermission, denialReport, formatDenial } from '../listeners/client-problems.ts';
+import {
+  type DeniedPermission,
+  denialReport,
+  formatDenial,
+  ReportedProblemError,
+} from '../listeners/client-problems.ts';
 import type { ConnectionInfo, ListenerType, PeerChannel, ResponseSink } from '../listeners/connection-info.ts';
 import { forwardToController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
-import { rejectRemovedVersion, reportRemovedVersion } from './old-clients.ts';
+import { reportRemovedVersion } from './old-clients.ts';
 import { Access } from './permissions.ts';
 import { ReportingSink } from './reporting-sink.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
@@ -121,10 +126,12 @@ export class Dispatcher {
       throw new KafkaError('INVALID_REQUEST', reason);
     }
     if (this.#table.servesRemovedVersion(handler, header.apiVersion, connection.listener.type)) {
-      reportRemovedVersion(this.#services, handler.name, header, connection);
+      reportRemovedVersion(this.#services, handler.name, header, connection, false);
     } else if (!includesVersion(handler.versions, header.apiVersion)) {
-      if (header.apiVersion >= 0 && header.apiVersion < handler.versions.min)
-        rejectRemovedVersion(this.#services, handler.name, header, connection);
+      if (header.apiVersion >= 0 && header.apiVersion < handler.versions.min) {
+        reportRemovedVersion(this.#services, handler.name, header, connection, true);
+        throw new ReportedProblemError('UNSUPPORTED_VERSION');
+      }
       const text =
         header.apiKey === API_VERSIONS_KEY ? undefined : `${handler.name} has no version ${header.apiVersion}`;
       const error = new KafkaError('UNSUPPORTED_VERSION', text);

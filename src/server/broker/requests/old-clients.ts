@@ -1,5 +1,4 @@
 import type { RequestHeader } from '../../../common/protocol/header.ts';
-import { ReportedProblemError } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -54,7 +53,7 @@ export function reportRemovedVersion(
   apiName: string,
   header: RequestHeader,
   connection: ConnectionInfo,
-  isRejected = false,
+  isRejected: boolean,
 ): void {
   // These keep offsets in ZooKeeper, so they do not work here either. Their error response is reported.
   if (!isRejected && header.apiVersion === 0 && (apiName === 'OffsetCommit' || apiName === 'OffsetFetch')) return;
@@ -68,15 +67,4 @@ export function reportRemovedVersion(
       advice: adviceFor(apiName, connection.clientSoftwareName, clientId),
     }),
   });
-}
-
-/** Reports such a request, and throws the error that closes its connection. */
-export function rejectRemovedVersion(
-  services: BrokerServices,
-  apiName: string,
-  header: RequestHeader,
-  connection: ConnectionInfo,
-): never {
-  reportRemovedVersion(services, apiName, header, connection, true);
-  throw new ReportedProblemError('UNSUPPORTED_VERSION');
 }
