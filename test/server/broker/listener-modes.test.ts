@@ -11,6 +11,8 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from '../../../src/common/protocol/messages/68-consumer-group-heartbeat.ts';
+import { RecentHeartbeats } from '../../../src/server/broker/groups/recent-heartbeats.ts';
+import { ManualClock } from '../../support/clock.ts';
 import { QuotaClient } from '../../support/quota-client.ts';
 import { produceBatch, readAll } from '../../support/raw-client.ts';
 import { skipTime } from '../../support/skip-time.ts';
@@ -67,6 +69,8 @@ test('a stale member can be probed only while it sends heartbeats on an open con
   expect(status()).toBe('unasked');
   skipTime(15_000);
   expect(status()).toBe('unpolled');
+  expect(await heartbeat({ memberEpoch: memberEpoch + 1 })).toMatchObject({ errorCode: ErrorCode.FENCED_MEMBER_EPOCH });
+  expect(status()).toBe('unpolled');
   await heartbeat({ memberEpoch });
   expect(status()).toBe('unasked');
   connection.close();
@@ -106,4 +110,17 @@ test('a classic member counts as alive after its join, while it waits in a rebal
   const { errorCode } = await second.send(heartbeatRequest, heartbeatResponse, 3, request);
   expect([errorCode, statuses()[1]]).toEqual([ErrorCode.REBALANCE_IN_PROGRESS, 'unaskable']);
   await Promise.all([waiting, join(second, follower)]);
+});
+
+test('a recent heartbeat survives the removal of old ones', () => {
+  const clock = new ManualClock(0);
+  const heartbeats = new RecentHeartbeats(clock);
+  const memberIds = ['a', 'b', 'c'];
+  for (const memberId of memberIds) {
+    clock.advance(10_000);
+    heartbeats.record('g', memberId, { closedMs: undefined });
+    expect(memberIds.filter((id) => heartbeats.has('g', id))).toEqual(
+      { a: ['a'], b: ['a', 'b'], c: ['b', 'c'] }[memberId],
+    );
+  }
 });

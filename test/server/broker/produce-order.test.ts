@@ -7,6 +7,7 @@ import { produceRequest, produceResponse } from '../../../src/common/protocol/me
 import { metadataRequest, metadataResponse } from '../../../src/common/protocol/messages/03-metadata.ts';
 import { RejectionCounter } from '../../../src/server/broker/diagnostics/rejections/rejection-counter.ts';
 import { RejectedSequences } from '../../../src/server/broker/listeners/rejected-sequences.ts';
+import { type BatchSources, rejectedBatches } from '../../../src/server/broker/requests/rejected-batches.ts';
 import { batchOf, withByte } from '../../support/batches.ts';
 import { failingDisk } from '../../support/failing-disk.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
@@ -177,6 +178,23 @@ test('a written batch is written again in a new epoch, as by Kafka', async () =>
   expect(await readAll(connection, 't', 0)).toEqual([...'abbcd']);
 });
 
+test('an appended batch that has failed in replication is left out when its log cannot be read', () => {
+  const rejectedWith = (read: () => object) => {
+    const log = { isClosed: false, logStartOffset: 0, logEndOffset: 1, read };
+    const sources = { replicaManager: { get: () => ({ log }) } } as unknown as BatchSources;
+    const topicData = [{ name: 't', topicId: '', partitionData: [{ index: 0, records: null }] }];
+    const request = { transactionalId: null, acks: -1, timeoutMs: 0, topicData };
+    const partitionResponses = [{ index: 0, errorCode: ErrorCode.REQUEST_TIMED_OUT, baseOffset: 0 }];
+    return [...rejectedBatches(request, { responses: [{ name: 't', partitionResponses }] }, sources, () => true)];
+  };
+  expect(rejectedWith(() => ({ chunks: [batch('a', 0)] }))).toMatchObject([{ batch: batch('a', 0) }]);
+  expect(
+    rejectedWith(() => {
+      throw new Error('EIO');
+    }),
+  ).toEqual([]);
+});
+
 describe('RejectedSequences', () => {
   const NOT_LEADER = ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const partition = (index: number) => ({
@@ -207,6 +225,7 @@ describe('RejectedSequences', () => {
 
   test.each([
     ['a truncated batch', 't', batch('a', 0).subarray(0, 40), batch('b', 1)],
+    ['a message set whose bytes look like sequences', 't', withByte(batch('a', 0), 16, 1), batch('b', 1)],
     ['a batch without a producer id', 't', batchOf(['a'], { baseSequence: 0 }), batchOf(['b'], { baseSequence: 1 })],
     ['a batch that would follow itself', 't', batch('a', 1).fill(0xff, 23, 27), batch('a', 1)],
     ['a name that no topic can have', 't'.repeat(250), batch('a', 0), batch('b', 1)],
