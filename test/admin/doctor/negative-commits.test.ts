@@ -58,6 +58,18 @@ test("kafka-consumer-groups has Kafka's row for the partition, and resets it wit
   expect(await rowOf('--reset-offsets --all-topics --to-latest --dry-run')).toEqual(['shop', 'orders', '0', '4']);
 });
 
+test.each([
+  ['--to-current', 2],
+  ['--shift-by 1', 3],
+])('--all-topics %s moves the other partitions, and leaves that one alone', async (scenario, offset) => {
+  const app = await shop({ orders: 2 });
+  for (const partition of [0, 1]) await app.produce('orders', 4, partition);
+  await (await app.work(await app.start(), 2)).leave();
+  await commit(app, -2);
+  await app.ottla(`kafka-consumer-groups --group shop --reset-offsets --all-topics ${scenario} --execute`);
+  expect((await app.group()).partitions).toMatchObject([{ committed: null }, { committed: offset }]);
+});
+
 test('the metrics have no lag for it', async () => {
   const app = await shop();
   const metrics = async () => (await fetch(`${app.kafka.url}/metrics`)).text();

@@ -83,7 +83,10 @@ async function resetGroup(
 }
 
 async function scopeOf(context: GroupsContext, request: ResetOffsetsOptions, group: string): Promise<TopicPartition[]> {
-  if (request.allTopics) return [...(await committedOffsets(context, group)).values()];
+  // A negative commit has no current offset. Kafka's tool fails for it, and a move to the log end would skip its records.
+  const isRelative = request.scenario?.kind === 'to-current' || request.scenario?.kind === 'shift-by';
+  if (request.allTopics)
+    return [...(await committedOffsets(context, group)).values()].filter((it) => it.committed || !isRelative);
   if (request.topics.length > 0) return partitionsOfTopics(context, request.topics);
   if (request.scenario?.kind !== 'from-file') {
     request.rejectOrPrompt('One of the reset scopes should be defined: --all-topics, --topic.', 'scope');

@@ -45,7 +45,7 @@ async function requireGroup(context: GroupsContext, groupId: string): Promise<De
 /** The partitions of source topics for which the group has offsets. */
 export async function inputPartitions(context: GroupsContext, groupId: string): Promise<TopicPartition[]> {
   const sources = new Set(subtopologiesOf(await requireGroup(context, groupId)).flatMap((sub) => sub.sourceTopics));
-  return [...(await committedOffsets(context, groupId)).values()].filter(({ topic }) => sources.has(topic));
+  return [...(await committedOffsets(context, groupId)).values()].filter((it) => it.committed && sources.has(it.topic));
 }
 
 // A KTable can reuse its source topic as its changelog. That is a user topic, and so may be any topic whose name does
