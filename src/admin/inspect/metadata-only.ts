@@ -38,14 +38,15 @@ export async function firstRecentOffsets(
   topics?: ReadonlyMap<string, TopicInfo>,
 ): Promise<RecentOffsets> {
   if (partitions.length === 0) return new Map();
-  const nowMs = client.environment.clock.nowMs();
-  const options = shortTimeout(client);
-  if (allowed.onTopic('DESCRIBE', TRANSACTIONS_TOPIC)) {
-    if (topics?.has(TRANSACTIONS_TOPIC) === false) return 'no transactions';
-    const metadata = topics
-      ? undefined
-      : await ignoreKafkaError(client.fetchMetadata([TRANSACTIONS_TOPIC], nowMs + options.timeoutMs));
-    if (metadata?.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return 'no transactions';
-  }
-  return successfulResults(await listOffsetsAt(client, partitions, nowMs - PRODUCER_EXPIRATION_MS, options));
+  if (allowed.onTopic('DESCRIBE', TRANSACTIONS_TOPIC))
+    if (topics ? !topics.has(TRANSACTIONS_TOPIC) : await hasNoTransactions(client)) return 'no transactions';
+  const sinceMs = client.environment.clock.nowMs() - PRODUCER_EXPIRATION_MS;
+  return successfulResults(await listOffsetsAt(client, partitions, sinceMs, shortTimeout(client)));
+}
+
+/** True when the cluster has never had a transaction, because the first one creates `__transaction_state`. */
+export async function hasNoTransactions(client: KafkaClient): Promise<boolean> {
+  const deadlineMs = client.environment.clock.nowMs() + shortTimeout(client).timeoutMs;
+  const metadata = await ignoreKafkaError(client.fetchMetadata([TRANSACTIONS_TOPIC], deadlineMs));
+  return metadata?.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }

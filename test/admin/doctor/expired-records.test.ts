@@ -1,5 +1,6 @@
 /** Goal: records that were deleted before a group committed them are reported, also when it is unknown whether it fetched them. */
 import { expect, test } from 'vitest';
+import { RawProducer } from '../../support/raw-transactions.ts';
 import { shop } from './application.ts';
 
 /** The group has committed 4 records, and more have arrived. */
@@ -23,6 +24,7 @@ test.each([
   ['before a restart', 7, [expire, restart]],
   ['after a restart', 1, [restart, expire]],
   ['after a fetch', 7, [fetchAndLeave, expire]],
+  ['after a fetch', 1, [fetchAndLeave, expire]],
   ['after a fetch and a restart', 7, [fetchAndLeave, restart, expire]],
   ['between a restart and a reset', 7, [restart, expire, reset]],
 ])('the doctor warns of records that expired %s (%i)', async (_, count, steps) => {
@@ -41,6 +43,19 @@ test.each([
   ]);
   expect((await app.group()).records).toMatchObject({ deleted: 0, skipped: 0 });
   expect((await app.ottla('groups shop')).stdout.replaceAll(/\s+/g, ' ')).toMatch(lost);
+});
+
+test('the marker of a transaction that expires after the last commit is not reported', async () => {
+  const app = await shop();
+  const producer = await RawProducer.start(app.kafka.bootstrapServers, 'writer');
+  await producer.untilWritten('orders', '0');
+  await producer.end(true);
+  await producer.untilMarkersWritten();
+  await app.ottla('groups reset shop --create --topic orders --to 1 -y');
+  await fetchAndLeave(app);
+  await expire(app);
+  expect(await app.group()).toMatchObject({ partitions: [{ committed: 1 }], records: { unknown: 1 } });
+  expect((await app.findings()).filter(({ severity }) => severity !== 'note')).toEqual([]);
 });
 
 test('a member that outlives a restart, and is then overtaken by retention, is reported', async () => {

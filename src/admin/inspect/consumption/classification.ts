@@ -349,6 +349,7 @@ export function classifyOffsets(
   log: LogOffsets,
   testStartOffset: number,
   history: PartitionHistory | undefined,
+  mayHaveMarkers = true,
 ): OffsetClassification {
   const classification = new OffsetClassification(log, testStartOffset);
   if (history === undefined) {
@@ -376,10 +377,10 @@ export function classifyOffsets(
   classifyUncommitted(classification, committed, history, log);
   const noteDeleted = (offset: number, logStartOffset: number, timeMs: number | null): void => {
     const deleted = offsetRange(offset, logStartOffset);
-    // A single offset that was sent and never committed is most likely the marker of a transaction.
+    // Most consumers commit the offset after their last record, and so never commit the marker of its transaction.
     const isMarker =
       sizeOf(deleted) === 1 && intersect(deleted, sentToGroup(history, { lastMs: timeMs ?? Infinity })).length > 0;
-    if (!isMarker) classification.noteDeletedUncommitted(deleted, timeMs);
+    if (!mayHaveMarkers || !isMarker) classification.noteDeletedUncommitted(deleted, timeMs);
   };
   for (const { beforeOffset, peakOffset = 0, firstMs } of history.series)
     if (beforeOffset !== null)

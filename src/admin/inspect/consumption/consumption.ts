@@ -16,6 +16,7 @@ import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
 import type { DroppedRecords, MissedRecords, PartitionConsumption, TopicRecreation } from '../consumption-types.ts';
 import { type DiagnosticsSource, readDiagnostics } from '../diagnostics.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../groups.ts';
+import { hasNoTransactions } from '../metadata-only.ts';
 import type { CountedLog, RecordCounter } from '../record-counter.ts';
 import { type LogOffsets, type LogOffsetsByPartition, readLogOffsets, readTopics, type TopicInfo } from '../topics.ts';
 import { classifyOffsets, classifyShareOffsets, type OffsetClassification } from './classification.ts';
@@ -292,6 +293,8 @@ export async function computeConsumption<G extends GroupInfo>(
   // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
   const shareHistories = diagnostics.shareRanges.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
   const shares = groupBy(shareHistories, (share) => `${nameOfPartition(share)} ${share.groupId}`);
+  const hasDeletions = diagnostics.deliveries.some(({ deletions }) => deletions.length > 0);
+  const mayHaveMarkers = !(options.isForStatus && hasDeletions && (await hasNoTransactions(client)));
   const classified = await mapInSlices(clock, groups, (group, index) => {
     const historyOf = histories.of(group);
     return (partitions[index] ?? []).map((entry): ClassifiedPartition => {
@@ -303,7 +306,7 @@ export async function computeConsumption<G extends GroupInfo>(
         return {
           entry,
           log,
-          classification: classifyOffsets(entry.committed, log, testStartOffset, history),
+          classification: classifyOffsets(entry.committed, log, testStartOffset, history, mayHaveMarkers),
           recreated: history?.recreated,
         };
       const share = shares.get(`${nameOfPartition(entry)} ${group.groupId}`) ?? [];
