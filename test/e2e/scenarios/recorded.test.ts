@@ -43,6 +43,21 @@ test('with auto-commit, the last record of a quiet partition in the last commit 
   expect(command).toMatch(/ alerts .*--offset 3 /);
 });
 
+test.each(['repartition__GROUP--orders--key', 'changelog__GROUP--orders--default', 'GROUP-counts-changelog'])(
+  'a framework with the topic %s commits after processing, so its committed records are no suspects',
+  (name) => {
+    const [moment] = readRecording(scenarioNamed('hangs-with-automatic-commits')).slice(-1) as [Moment];
+    const { evidence } = moment;
+    const topics = ['orders', name.replace('GROUP', evidence.groupId)];
+    const members = evidence.members.map((member) => ({ ...member, topics }));
+    const { sentence, command } = statusAt({ ...moment, evidence: { ...evidence, members } });
+    expect([sentence, command]).toEqual([
+      expect.not.stringMatching(/auto-commit/i),
+      expect.stringContaining('--offset 21 --max 1'),
+    ]);
+  },
+);
+
 test.each([
   [[4000, 9000], true],
   [[5000], true],

@@ -1,4 +1,5 @@
 /** Client library behaviours that change what their fetches and commits mean. */
+import { isNamedLikeChangelogOf } from '../../../common/base/internal-topics.ts';
 import type { FetchHistoryView } from '../../../server/broker/operations.ts';
 import type { Consumer } from './consumers.ts';
 import { type LaggingPartition, lastCommitMs, offsetAt } from './offset-history.ts';
@@ -23,11 +24,16 @@ export function fetchesOnDemand({ software }: FetchHistoryView, { assignor }: Gr
 /**
  * The partitions whose last committed record the consumer may still be processing; empty unless its commits look automatic.
  * librdkafka and aiokafka commit on a timer, and include the record that they have just handed to the application.
+ * Faust and Quix Streams use these libraries and a timer too, but commit only processed records.
  */
 export function autoCommittedInFlight(
   { session, clientId, partitions }: Consumer,
-  fetchHistory?: FetchHistoryView,
+  fetchHistory: FetchHistoryView | undefined,
+  { groupId, members }: GroupEvidence,
 ): PartitionEvidence[] {
+  const isFrameworkTopic = (name: string): boolean =>
+    isNamedLikeChangelogOf(groupId, name) || name.includes(`repartition__${groupId}--`);
+  if (members.some(({ topics }) => topics.some(isFrameworkTopic))) return [];
   if (session === undefined || !COMMITS_ON_TIMER.test(`${fetchHistory?.software} ${clientId}`)) return [];
   const commitTimes = partitions.flatMap((partition) => partition.commitHistory.map(([timeMs]) => timeMs));
   const times = [

@@ -305,13 +305,13 @@ function assessmentOf(
     evidence.groupType === 'classic' && subscribed.length > 0 && !subscribed.includes(position.topic);
   const isHanging = cause !== 'retrying' && maxOf(consumer.partitions, lastCommitMs) <= sinceMs + MIN_COMMIT_GAP_MS;
   // A partition without lag comes first: it is quiet, so its last record is the least likely to be a coincidence.
-  const suspects = (isHanging ? autoCommittedInFlight(consumer, fetchHistory) : [])
+  const suspects = (isHanging ? autoCommittedInFlight(consumer, fetchHistory, evidence) : [])
     .sort((a, b) => (a.lag ?? 0) - (b.lag ?? 0))
     .map(({ topic, partition, next }) => ({ topic, partition, offset: (next ?? 0) - 1 }));
   const [suspect] = suspects;
   const hint =
     suspect &&
-    ` Auto-commit includes the record in progress, so check ${formatList(suspects, messages.positionText)} first.`;
+    ` If it uses auto-commit, which includes the record in progress, check ${formatList(suspects, messages.positionText)} first.`;
   return {
     ...base,
     ...(suspect && messages.showRecordCommand(prefix, suspect, 2)),
