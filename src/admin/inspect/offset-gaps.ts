@@ -75,10 +75,14 @@ export function findGaps(
   return nextOffset;
 }
 
-/** The offset of the first record from a position on; undefined when one fetch finds none. */
+/**
+ * The offset of the first committed record from a position on; undefined when one fetch finds none.
+ * @param readsCommitted false for a consumer that also gets aborted records. Then none of them may come first.
+ */
 export async function findRecordOffset(
   client: KafkaClient,
   position: Omit<Backlog, 'endOffset'>,
+  readsCommitted: boolean,
   timeoutMs: number,
 ): Promise<number | undefined> {
   const limits = { maxBytes: RECORD_SEARCH_BYTES, partitionMaxBytes: RECORD_SEARCH_BYTES, timeoutMs };
@@ -87,9 +91,10 @@ export async function findRecordOffset(
   const [filter, cursor] = [new BatchFilter(data.abortedTransactions ?? [], () => true), new RecordCursor()];
   try {
     for (const at of batch.batchesIn(data.records)) {
-      if (!filter.hasVisibleRecords(data.records, at)) continue;
+      const isCommitted = filter.hasVisibleRecords(data.records, at);
+      if (!isCommitted && (readsCommitted || batch.isControl(data.records, at))) continue;
       cursor.open(data.records, at);
-      while (cursor.next()) if (cursor.offset >= position.offset) return cursor.offset;
+      while (cursor.next()) if (cursor.offset >= position.offset) return isCommitted ? cursor.offset : undefined;
     }
   } catch {
     // A damaged batch has no known record.

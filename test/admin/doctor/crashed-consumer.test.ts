@@ -108,14 +108,19 @@ test('of several fetched records, the one after the newest commit comes first, a
   expect((await app.findings())[0]?.sentence).toContain('may also be at orders-0 offset 0');
 });
 
-test('markers and aborted records at the committed offset are not taken for the record', async () => {
-  const app = await shop();
+/** Returns a function that writes one record in a transaction. */
+async function transactionsOf(app: Shop) {
   const producer = await RawProducer.start(app.kafka.bootstrapServers, 'writer');
-  const transact = async (value: string, isCommitted: boolean): Promise<void> => {
+  return async (value: string, isCommitted: boolean): Promise<void> => {
     await producer.untilWritten('orders', value);
     await producer.end(isCommitted);
     await producer.untilMarkersWritten();
   };
+}
+
+test('markers and aborted records at the committed offset are not taken for the record', async () => {
+  const app = await shop();
+  const transact = await transactionsOf(app);
   await transact('aborted', false);
   await (await app.start()).leave();
   await transact('bad', true);
@@ -127,6 +132,72 @@ test('markers and aborted records at the committed offset are not taken for the 
   expect(await paste(app, crash?.command)).toBe('bad\n');
   await paste(app, skip?.command);
   expect(await paste(app, 'ottla consume orders --group shop --exit')).toBe('good\n');
+});
+
+test('no skip passes an aborted record that a consumer with read_uncommitted gets', async () => {
+  const app = await shop();
+  const transact = await transactionsOf(app);
+  await transact('aborted', false);
+  await transact('good', true);
+  const crash = async (changes: Parameters<Shop['start']>[1]) => (await app.start(['orders'], changes)).leave();
+  await crash({});
+  await crash({ groupId: 'audit', clientId: 'auditor', readsUncommitted: true });
+  const skips = (await app.findings()).filter(({ rule }) => rule === 'record-uncommitted');
+  expect(skips).toMatchObject([{ about: { group: 'shop' }, command: expect.stringContaining('--to 3') }]);
+});
+
+test('no skip passes the uncommitted records that a consumer has sought over', async () => {
+  const app = await withBadRecord();
+  const consumer = await app.start([]);
+  for (const partition of app.partitions.slice(1)) {
+    consumer.seek(partition, 2);
+    await consumer.fetch(partition, 1 << 20);
+  }
+  consumer.disconnect();
+  skipTime(20_000);
+  await expect.poll(async () => (await app.group()).verdict.kind, LONG_POLL).toBe('dead');
+  expect((await app.group()).verdict.place).toMatchObject({ partition: 1, offset: 2 });
+  expect(await skipOf(app)).toBeUndefined();
+});
+
+test('the later fetches of another application with the same client id are not those of the ended consumer', async () => {
+  const app = await shop();
+  await app.produce('orders', 1);
+  const other = await app.start(['orders'], { groupId: 'audit' });
+  await app.runOnce();
+  skipTime(5000);
+  for (const _ of [1, 2]) {
+    await app.produce('orders', 1);
+    for (const partition of app.partitions) await other.fetch(partition, 1 << 20);
+  }
+  expect((await app.group()).verdict).toMatchObject({ kind: 'stopped', lag: 2, place: null });
+});
+
+test('the command is found among more fetched partitions than are looked up at once', async () => {
+  const app = await shop({ orders: 52 });
+  const records = app.partitions.flatMap(({ partition }) => ['0', '1'].map((value) => ({ partition, value })));
+  await app.kafka.produce('orders', records);
+  const consumer = await app.start();
+  await consumer.own(app.partitions.slice(-1));
+  await (await app.work(consumer, 1)).leave();
+  expect((await skipOf(app))?.command).toContain('--partition 51 --to 2');
+});
+
+test('the doctor for one topic reports the stopped group although its consumer ended in another', async () => {
+  const app = await shop({ orders: 1, refunds: 1 });
+  await app.produce('orders', 1);
+  await (await app.start()).leave();
+  await app.produce('refunds', 1);
+  expect((await app.ottla('doctor --topic refunds')).stdout).toContain('Group shop has no active members');
+});
+
+test.each(['-shop', 'reset'])('the command works for the group %s', async (groupId) => {
+  const app = await shop();
+  await app.produce('orders', 2);
+  await (await app.start(['orders'], { groupId })).leave();
+  await paste(app, (await skipOf(app))?.command);
+  const groups = JSON.parse((await app.ottla('groups --json')).stdout);
+  expect(groups).toMatchObject([{ group: groupId, lag: 1 }]);
 });
 
 test('a record that no consumer has fetched gets no such command, and no fix is promised', async () => {

@@ -154,6 +154,8 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       const entry = partitions.filter(hasLag).find((it) => it.topic === topic && it.partition === partition);
       const offset = entry?.nextRecordOffset;
       if (entry === undefined || offset === undefined || place.offset < entry.next || place.offset > offset) return;
+      // After a seek, the reset would also pass the uncommitted records before this one.
+      if (entry.committed !== null && entry.next > Math.max(entry.committed, entry.log.startOffset)) return;
       const hasEnded = kind === 'crashing' || kind === 'dead' || kind === 'stopped';
       if (
         !hasEnded &&

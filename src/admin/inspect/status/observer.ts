@@ -4,6 +4,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { ignoreKafkaError } from '../../../client/results.ts';
 import { mapInSlices, runStepsInSlices } from '../../../common/base/async/steps.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
+import type { FetchHistoryView } from '../../../server/broker/operations.ts';
 import { type ConsumptionOptions, computeConsumption } from '../consumption/consumption.ts';
 import type { DiagnosticsSource } from '../diagnostics.ts';
 import type { CommandPrefix } from '../format.ts';
@@ -45,14 +46,15 @@ function readsTopics({ groupType, protocolType }: GroupInfo): boolean {
 const keyOf = (entry: PartitionEvidence): string =>
   `${nameOfPartition(entry)} ${entry.next} ${entry.commitHistory.at(-1)?.[0]}`;
 
-/** True when the next record was sent to a consumer that has since given up the partition, or has asked for the record again. */
-function mayHaveFailedAtNext(entry: LaggingPartition, state: string): boolean {
-  return entry.fetchHistories.some(
+/** The last consumer of a group that got the next record, and has since given up the partition or asked for the record again. */
+function failedFetchOf(entry: LaggingPartition, { state, history }: GroupEvidence): FetchHistoryView | undefined {
+  return entry.fetchHistories.findLast(
     (it) =>
-      it.repeatedOffset === entry.next ||
-      (it.firstOffset <= entry.next &&
-        entry.next < it.sentOffset &&
-        (state === 'Empty' || (it.closedMs ?? -1) >= lastCommitMs(entry))),
+      (it.repeatedOffset === entry.next ||
+        (it.firstOffset <= entry.next &&
+          entry.next < it.sentOffset &&
+          (state === 'Empty' || (it.closedMs ?? -1) >= lastCommitMs(entry)))) &&
+      [history?.committer, ...(history?.sessions ?? [])].some((client) => client?.clientId === it.clientId),
   );
 }
 
@@ -107,7 +109,8 @@ export class GroupObserver {
     const evidence = await mapInSlices(clock, withOpenTransactions, (group) => ({
       ...group,
       partitions: group.partitions.map((entry) => {
-        const [nextRecordMs = null, nextRecordOffset] = [times?.get(keyOf(entry)), offsets.get(keyOf(entry))];
+        const nextRecordMs = times?.get(keyOf(entry)) ?? null;
+        const nextRecordOffset = offsets.get(`${nameOfPartition(entry)} ${group.groupId}`);
         return (nextRecordMs ?? nextRecordOffset) === undefined ? entry : { ...entry, nextRecordMs, nextRecordOffset };
       }),
     }));
@@ -141,20 +144,34 @@ export class GroupObserver {
     client: KafkaClient,
     groups: readonly GroupEvidence[],
     timeoutMs: number,
-  ): Promise<ReadonlyMap<string, number>> {
+  ): Promise<ReadonlyMap<string, number | undefined>> {
     if (this.#recordOffsets.size > MAX_CACHED_LOOKUPS) this.#recordOffsets = new Map();
     const cache = this.#recordOffsets;
-    const unknown = groups.flatMap(({ partitions, state }) =>
-      partitions.filter(hasLag).filter((entry) => mayHaveFailedAtNext(entry, state) && !cache.has(keyOf(entry))),
-    );
-    await Promise.all(
-      unknown.slice(0, MAX_LOOKUPS).map(async (entry) => {
-        const { findRecordOffset } = await import('../offset-gaps.ts');
-        const offset = await findRecordOffset(client, { ...entry, offset: entry.next }, timeoutMs);
-        if (offset !== undefined) cache.set(keyOf(entry), offset);
+    const lookups = groups.flatMap((group) =>
+      group.partitions.filter(hasLag).flatMap((entry) => {
+        const fetch = failedFetchOf(entry, group);
+        // The time of the fetch tells a recreated topic from its predecessor.
+        const key = `${keyOf(entry)} ${fetch?.firstMs} ${fetch?.readsCommitted}`;
+        return fetch ? { name: `${nameOfPartition(entry)} ${group.groupId}`, key, entry, fetch } : [];
       }),
     );
-    return cache;
+    // A status names the partition with the latest commit.
+    const unknown = lookups
+      .filter(({ key }) => !cache.has(key))
+      .sort((a, b) => lastCommitMs(b.entry) - lastCommitMs(a.entry));
+    await Promise.all(
+      unknown.slice(0, MAX_LOOKUPS).map(async ({ key, entry, fetch }) => {
+        const { findRecordOffset } = await import('../offset-gaps.ts');
+        const offset = await findRecordOffset(
+          client,
+          { ...entry, offset: entry.next },
+          fetch.readsCommitted,
+          timeoutMs,
+        );
+        if (offset !== undefined) cache.set(key, offset);
+      }),
+    );
+    return new Map(lookups.map(({ name, key }) => [name, cache.get(key)]));
   }
 
   /** Finds the timestamp of each next record that is older than the history of its partition. */

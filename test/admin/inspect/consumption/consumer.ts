@@ -30,6 +30,8 @@ export interface ConsumerSettings {
   readonly isChecked: boolean;
   /** True for such a consumer that has the group's client id. */
   readonly isTwin?: boolean;
+  /** True to fetch with `read_uncommitted`, as Java's consumer does by default. */
+  readonly readsUncommitted?: boolean;
 }
 
 interface Place {
@@ -246,7 +248,8 @@ export class Consumer {
     const place = this.places.get(ledger);
     if (place === undefined) return;
     const partitions = [{ partition: ledger.partition, fetchOffset: place.next, partitionMaxBytes }];
-    const body = { isolationLevel: 1, topics: [{ topic: ledger.topic, partitions }] };
+    const isolationLevel = this.settings.readsUncommitted ? 0 : 1;
+    const body = { isolationLevel, topics: [{ topic: ledger.topic, partitions }] };
     const fetched = await this.#retry(ledger, [1, 12, body], ({ responses }: FetchResponse) =>
       responses[0]?.partitions.find(({ errorCode }) => errorCode === 0 || errorCode === ErrorCode.OFFSET_OUT_OF_RANGE),
     );
