@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { createKafka } from '../../support/kafkajs.ts';
 import { coordinatorOf } from '../../support/raw-transactions.ts';
 import { sendUntilSuccess } from '../../support/side-by-side.ts';
+import { skipTime } from '../../support/skip-time.ts';
 import { shop } from './application.ts';
 
 type Shop = Awaited<ReturnType<typeof shop>>;
@@ -44,6 +45,19 @@ test('a consumer that starts at the end after a negative commit skips records, a
   await app.work(await app.start(['orders'], { reset: 'latest' }));
   expect((await app.group()).verdict.missed).toMatchObject([{ offset: 0, count: 4, cause: 'latest' }]);
 });
+
+test.each(['earliest', 'latest'] as const)(
+  'a consumer from before a negative commit, with auto.offset.reset=%s, has neither skipped nor failed at a record',
+  async (reset) => {
+    const app = await shop();
+    await app.produce('orders', 4);
+    await (await app.work(await app.start(['orders'], { reset }))).leave();
+    skipTime(1000);
+    await commit(app, -2);
+    expect((await app.group()).verdict).toMatchObject({ kind: 'stopped', lag: 4, place: null });
+    expect((await app.findings()).map(({ rule }) => rule)).toEqual(['group-without-members']);
+  },
+);
 
 test("kafka-consumer-groups has Kafka's row for the partition, and resets it with --all-topics", async () => {
   const app = await shop();

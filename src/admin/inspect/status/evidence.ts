@@ -45,6 +45,7 @@ export function* evidenceOf(
     const partitions = group.partitions.map((entry): PartitionEvidence => {
       const { topic, partition, committed, member, log, consumption } = entry;
       const { commitHistory = [], isHistoryTruncated = false } = commits.get(nameOfPartition(entry)) ?? {};
+      const resetIndex = commitHistory.findLastIndex(([, offset]) => offset < 0);
       const all = history === undefined ? [] : (fetchHistoriesByPartition.get(nameOfPartition(entry)) ?? []);
       const fetchHistories = group.members.length === 0 ? all : all.filter(({ clientId }) => clientIds.has(clientId));
       return {
@@ -58,8 +59,8 @@ export function* evidenceOf(
         ...(entry.isLagEstimate && { isLagEstimate: true }),
         ...(consumption && { consumption }),
         nextRecordMs: null,
-        // A negative commit means that there is no offset, so the history begins anew.
-        commitHistory: commitHistory.slice(commitHistory.findLastIndex(([, offset]) => offset < 0) + 1),
+        // A negative commit means that there is no offset. Until the next commit, it only tells when the group was reset.
+        commitHistory: commitHistory.slice(Math.min(resetIndex + 1, commitHistory.length - 1)),
         isHistoryTruncated,
         endOffsetHistory: history === undefined ? [] : (ends.get(nameOfPartition(entry)) ?? []),
         fetchHistories,
