@@ -51,6 +51,7 @@ describe.each([
 test.each([
   ["another application's changelog", { orders: 1, 'stock-counts-changelog': 1 }],
   ["the changelog of a group whose name begins like this one's", { orders: 1, 'changelog__shop2--orders--default': 1 }],
+  ['an input that begins with the name of the group', { orders: 1, 'shop-refunds': 1 }],
   ['an only input with the name of a changelog', { 'shop-db-changelog': 1 }],
 ])('%s has lag', async (_, topics) => {
   const app = await shop(topics);

@@ -50,6 +50,7 @@ test.each([
   const [crash, skip] = await app.findings();
   expect(await paste(app, crash?.command)).toBe('bad\n');
   expect(skip?.sentence).toMatch(/orders-1 offset 1.* never process/);
+  expect(skip?.commandPurpose?.includes('stop the consumers')).toBe(rule === 'member-crashes');
   await paste(app, skip?.command);
   expect(await commitsOf(app)).toEqual([0, 2]);
   expect(await skipOf(app)).toBeUndefined();
@@ -171,6 +172,17 @@ test('the later fetches of another application with the same client id are not t
     for (const partition of app.partitions) await other.fetch(partition, 1 << 20);
   }
   expect((await app.group()).verdict).toMatchObject({ kind: 'stopped', lag: 2, place: null });
+});
+
+test('records that are sent after a consumer has left were not fetched by it', async () => {
+  const app = await shop();
+  const connection = await app.start(['orders'], { groupId: '', protocol: 'assign' });
+  const consumer = await app.work(await app.start());
+  await app.produce('orders', 1);
+  await consumer.leave();
+  skipTime(1000);
+  for (const partition of app.partitions) await connection.fetch(partition, 1 << 20);
+  expect((await app.group()).verdict).toMatchObject({ kind: 'stopped', lag: 1, place: null });
 });
 
 test('the command is found among more fetched partitions than are looked up at once', async () => {

@@ -1,6 +1,7 @@
 /** Goal: records that were deleted before a group committed them are reported, also when it is unknown whether it fetched them. */
 import { expect, test } from 'vitest';
 import { RawProducer } from '../../support/raw-transactions.ts';
+import { skipTime } from '../../support/skip-time.ts';
 import { shop } from './application.ts';
 
 /** The group has committed 4 records, and more have arrived. */
@@ -43,6 +44,14 @@ test.each([
   ]);
   expect((await app.group()).records).toMatchObject({ deleted: 0, skipped: 0 });
   expect((await app.ottla('groups shop')).stdout.replaceAll(/\s+/g, ' ')).toMatch(lost);
+});
+
+test('the warning becomes a note after 15 minutes', async () => {
+  const app = await withLag();
+  for (const step of [fetchAndLeave, expire, reset]) await step(app);
+  expect(await app.findings()).toMatchObject([{ rule: 'records-deleted-unread', severity: 'warning' }]);
+  skipTime(16 * 60_000);
+  expect(await app.findings()).toMatchObject([{ rule: 'records-deleted-unread', severity: 'note' }]);
 });
 
 test('the marker of a transaction that expires after the last commit is not reported', async () => {

@@ -3,7 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { DEFAULT_LOG_CONFIG } from '../../../src/common/configs/topic-configs.ts';
 import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
-import { BATCH_HEADER_SIZE, batchesIn } from '../../../src/common/records/record-batch.ts';
+import {
+  BATCH_HEADER_SIZE,
+  batchesIn,
+  CONTROL_FLAG,
+  NO_TIMESTAMP,
+  TRANSACTIONAL_FLAG,
+  writeBatchHeader,
+} from '../../../src/common/records/record-batch.ts';
 import { contentsOf } from './harness.ts';
 import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
 
@@ -185,6 +192,24 @@ describe('a refreshed backup', () => {
       expect(() => broker.log.readCommittedEndOffset(1)).toThrow('transaction at offset 1 may');
     },
   );
+
+  test('keeps no transaction open whose emptied marker has the epoch of its records', () => {
+    const broker = new Broker(COMPACT);
+    const producer = { producerId: 1, producerEpoch: 0 };
+    broker.add('a=aborted', 0, { ...producer, baseSequence: 0, isTransactional: true });
+    const marker = Buffer.alloc(BATCH_HEADER_SIZE);
+    writeBatchHeader(marker, 0, marker.length, {
+      ...{ ...producer, baseOffset: 1, partitionLeaderEpoch: 0, lastOffsetDelta: 0, baseSequence: -1, recordCount: 0 },
+      attributes: TRANSACTIONAL_FLAG | CONTROL_FLAG,
+      baseTimestamp: NO_TIMESTAMP,
+      maxTimestamp: broker.clock.nowMs(),
+    });
+    broker.log.appendAsFollower(marker, 0);
+    broker.kill();
+    broker.start();
+    expect(broker.log.ongoingTransactions()).toEqual([]);
+    expect(() => broker.log.readCommittedEndOffset(0)).toThrow('transaction at offset 0 may');
+  });
 
   test('does not bring back the abort of a transaction whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);

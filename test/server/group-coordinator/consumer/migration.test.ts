@@ -305,6 +305,23 @@ describe('downgrade', () => {
     expect(new ClassicConsumer(harness, '', 'one').join()).toMatchObject({ errorCode: 0 });
     expect(other.heartbeat()).toBe(expected.errorCode);
   });
+
+  test('that downgrade needs no rebalance when only the replaced member has an old epoch', () => {
+    const harness = new GroupHarness().load();
+    const consumer = new Consumer(harness, 'a', { instanceId: 'one' });
+    const [other, third] = [new ClassicConsumer(harness, '', 'two'), new ClassicConsumer(harness, '', 'three')];
+    for (const _ of [1, 2]) {
+      settle(harness, consumer);
+      other.follow();
+    }
+    third.join();
+    third.leave();
+    harness.clock.advance(2_000);
+    other.follow();
+    expect(other.owned).toHaveLength(2);
+    expect(new ClassicConsumer(harness, '', 'one').join()).toMatchObject({ errorCode: 0 });
+    expect(other.heartbeat()).toBe(ErrorCode.NONE);
+  });
 });
 
 describe('a member of the classic protocol in a consumer group', () => {

@@ -91,6 +91,14 @@ test('the flow and the list of clients are loading while the connections are not
   await Promise.all([flow.close(), clients.close()]);
 });
 
+test('a broker that fails to list its connections is unresponsive, and the flow does not wait for it', async () => {
+  const broker = await start({ page: true, topics: ['orders'] });
+  const spy = vi.spyOn(ConnectionTracker.prototype, 'poll').mockRejectedValue(new Error('no connections'));
+  onTestFinished(() => spy.mockRestore());
+  const flowWith = await watch(broker.url);
+  expect((await flowWith(() => true)).silentBrokers).toHaveLength(1);
+});
+
 test('a client is not called idle before its rate is measured', async () => {
   const broker = await start({ page: true, topics: [{ name: 'orders', records: ['a'] }] });
   await readAll(await connect(broker), 'orders', 0);
