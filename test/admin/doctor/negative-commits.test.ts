@@ -59,6 +59,16 @@ test.each(['earliest', 'latest'] as const)(
   },
 );
 
+test('a member that started at the end and never committed does not decide where a reset group begins', async () => {
+  const app = await shop();
+  await app.produce('orders', 4);
+  await (await app.start(['orders'], { reset: 'latest' })).leave();
+  expect((await app.group()).records).toEqual({ ...NONE, skipped: 4 });
+  skipTime(1000);
+  await commit(app, -2);
+  expect((await app.group()).records).toEqual({ ...NONE, waiting: 4 });
+});
+
 test("kafka-consumer-groups has Kafka's row for the partition, and resets it with --all-topics", async () => {
   const app = await shop();
   await app.produce('orders', 4);
