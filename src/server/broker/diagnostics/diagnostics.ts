@@ -21,7 +21,7 @@ import { ShareRecorder } from './share-recorder.ts';
 const MAX_BLOCKED_CLIENTS = 100;
 
 /** The events of the handlers and the connections, and those that `buildComponents` passes on. */
-interface NodeListener extends DiagnosticsListener, ConnectionListener {
+export interface NodeListener extends DiagnosticsListener, ConnectionListener {
   onStarted(): void;
   onStopped(): void;
   onMetadataCommitted(changes: MetadataDelta): void;
