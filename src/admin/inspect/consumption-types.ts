@@ -59,6 +59,8 @@ export interface PartitionConsumption {
   readonly deletedUnreadCount: number;
   /** The part of `counts.unknown` that was deleted before the group committed it, with its first offset. */
   readonly deletedUncommitted?: { readonly offset: number; readonly count: number };
+  /** The part of `counts.unknown` that still exists, and that a consumer passed after another had fetched and not committed it. */
+  readonly passedUncommitted?: { readonly offset: number; readonly count: number };
   /** The part of `counts.unknown` that may be lag, because nothing is committed in the partition. */
   readonly possibleLag: number;
   /** Null when no record is unknown. */

@@ -106,7 +106,42 @@ test('of several fetched records, the one after the newest commit comes first, a
   await consumer.own(app.partitions.slice(1));
   await (await app.work(consumer, 1)).leave();
   expect((await skipOf(app))?.command).toContain('--partition 1 --to 2');
-  expect((await app.findings())[0]?.sentence).toContain('may also be at orders-0 offset 0');
+  for (const finding of [(await app.findings())[0], await skipOf(app)])
+    expect(finding?.sentence).toContain('may also be at orders-0 offset 0');
+});
+
+test.each([
+  ['rdkafka', true],
+  ['worker', false],
+])(
+  'the skip for the client %s warns that auto-commit may have included the bad record: %s',
+  async (clientId, warns) => {
+    const app = await shop();
+    await app.produce('orders', 3);
+    await (await app.work(await app.start(['orders'], { clientId }), 2)).leave();
+    expect((await skipOf(app))?.sentence.includes('check offset 1 first')).toBe(warns);
+  },
+);
+
+test('a console consumer that leaves records behind has not failed at one', async () => {
+  const app = await shop();
+  await app.produce('orders', 5);
+  await paste(app, 'ottla kafka-console-consumer --topic orders --group shop --from-beginning --max-messages 2');
+  expect((await app.group()).verdict).toMatchObject({ kind: 'stopped', lag: 3, place: null });
+  expect(await skipOf(app)).toBeUndefined();
+});
+
+test('records that a consumer fetched before its first commit are reported when its restart passes them', async () => {
+  const app = await shop();
+  await app.produce('orders', 5);
+  await (await app.start()).leave();
+  const passed = /passed 5 records of orders-0 that a consumer had fetched and not committed/;
+  const consumer = await app.start(['orders'], { reset: 'latest' });
+  expect((await app.ottla('groups shop')).stdout.replaceAll(/\s+/g, ' ')).toMatch(passed);
+  await app.produce('orders', 1);
+  for (const partition of app.partitions) await consumer.fetch(partition, 1 << 20);
+  await app.work(consumer);
+  expect(await app.findings()).toMatchObject([{ rule: 'records-skipped', sentence: expect.stringMatching(passed) }]);
 });
 
 /** Returns a function that writes one record in a transaction. */

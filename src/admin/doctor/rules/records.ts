@@ -4,12 +4,12 @@ import { byTopic } from '../../../client/admin/by-topic.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import { missedRecordMessages, unknownRecordsMessage } from '../../inspect/consumption/messages.ts';
-import { deletedUncommittedOf, missedRecordsOf } from '../../inspect/consumption/totals.ts';
+import { missedRecordsOf, uncommittedRecordsOf } from '../../inspect/consumption/totals.ts';
 import type { MissedRecords } from '../../inspect/consumption-types.ts';
 import { type CommandPrefix, formatList, nameText, subcommandLine } from '../../inspect/format.ts';
 import type { GroupInfo, GroupPartitionInfo } from '../../inspect/groups.ts';
-import { isRetryingRecord } from '../../inspect/status/libraries.ts';
-import { positionText, showRecordCommand } from '../../inspect/status/messages.ts';
+import { commitsRecordInProgress, isRetryingRecord } from '../../inspect/status/libraries.ts';
+import { otherSuspectsText, positionText, showRecordCommand } from '../../inspect/status/messages.ts';
 import { hasLag } from '../../inspect/status/offset-history.ts';
 import type { GroupEvidence } from '../../inspect/status/types.ts';
 import { NO_SUGGESTION, type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
@@ -123,7 +123,7 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
         const lost = [
           ...missedRecordsOf(partitions).filter(({ cause }) => isLoss(cause)),
-          ...deletedUncommittedOf(partitions),
+          ...uncommittedRecordsOf(partitions, 'deletedUncommitted'),
         ];
         if (lost.length === 0) continue;
         const isRecent = partitions.some(
@@ -163,13 +163,18 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
       )
         return;
       const later = entry.lag > 1 ? ' If it commits in batches, a later record may be the cause.' : '';
+      const earlier =
+        entry.next > entry.log.startOffset && entry.fetchHistories.some(commitsRecordInProgress)
+          ? ` If it uses auto-commit, it may have committed the bad record already, so check offset ${entry.next - 1} first.`
+          : '';
+      const suspects = partitions.filter(hasLag).filter(({ nextRecordOffset }) => nextRecordOffset !== undefined);
       const isInactive =
         kind !== 'crashing' && members.every(({ memberId }) => history?.removableIds?.includes(memberId));
       const target = ['--topic', topic, '--partition', `${partition}`, '--to', `${offset + 1}`, '-y'];
       yield {
         severity: 'note',
         about: { topic, partition },
-        sentence: `If the application of group ${nameText(groupId)} fails at ${positionText({ ...place, offset })}, fix it or skip that record.${later} After a skip, the group will never process the record. It stays in the topic for other groups.`,
+        sentence: `If the application of group ${nameText(groupId)} fails at ${positionText({ ...place, offset })}, fix it or skip that record.${earlier}${later}${otherSuspectsText(suspects, entry)} After a skip, the group will never process the record. It stays in the topic for other groups.`,
         ...suggest(
           `To skip only that record${isInactive ? '' : ', stop the consumers and run this'}`,
           subcommandLine(prefix, 'group', 'reset', groupId, ...target),
@@ -209,7 +214,10 @@ export const MISSED_RECORD_RULES: readonly Rule[] = [
     checkName: 'groups skip no records',
     *findInGroup({ groupId, groupType, partitions: all }, { prefix }) {
       for (const [topic, partitions] of byTopic(all)) {
-        const skipped = missedRecordsOf(partitions).filter(({ cause }) => isSkip(cause));
+        const skipped = [
+          ...missedRecordsOf(partitions).filter(({ cause }) => isSkip(cause)),
+          ...uncommittedRecordsOf(partitions, 'passedUncommitted'),
+        ];
         const [first] = skipped;
         if (first === undefined) continue;
         const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;

@@ -48,6 +48,8 @@ export class OffsetClassification {
   deleted: OffsetRanges = [];
   /** The offsets that were deleted before the group committed them, whether or not it had fetched them. */
   deletedUncommitted: OffsetRanges = [];
+  /** The offsets that a consumer passed without a fetch, after an earlier one had fetched and not committed them. */
+  passedUncommitted: OffsetRanges = [];
   /** The unknown offsets that the group may yet consume. */
   possibleLag: OffsetRanges = [];
   readonly skipped = new Map<SkipCause, OffsetRanges>();
@@ -85,6 +87,10 @@ export class OffsetClassification {
     const marked = this.mark('unknown', offsets);
     if (marked.length > 0) this.unknownCause = cause;
     return marked;
+  }
+
+  notePassed(offsets: OffsetRanges): void {
+    this.passedUncommitted = union(this.passedUncommitted, offsets);
   }
 
   /** Notes the unknown ones of some offsets that were found deleted at a time, while they were not committed. */
@@ -260,6 +266,8 @@ function classifySeries(
   const uncertain = union(passed, intersect(union(...classification.skipped.values()), replayed));
   classification.markUnknown(intersect(uncertain, committed, fetchedOffsetsOf(possible)), 'ambiguous');
   classification.markUnknown(intersect(passed, unproven), history.completeSinceMs > 0 ? 'history-lost' : 'ambiguous');
+  if (matching.length > 0)
+    classification.notePassed(subtract(intersect(passed, received), fetchedOffsetsOf(possible), unproven));
   classifyGaps(classification, subtract(passed, received, unproven), session, matching, history, log);
   // The consumer's next records were deleted between two of its fetches.
   for (const { deliveries } of exclusive)
@@ -323,6 +331,7 @@ function classifyUncommitted(
     deletedRange,
   );
   const uncommitted = subtract(classification.markUnknown(intersect(certain, received), 'uncommitted'), deletedRange);
+  classification.notePassed(uncommitted);
   if (committed !== null) {
     // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
     classification.mark('waiting', union(withoutHistory, uncommitted));

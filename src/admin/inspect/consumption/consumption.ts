@@ -214,6 +214,8 @@ function withCounts(
   const hasPosition = isKnown && (classification.waiting.length > 0 || possibleLag === 0);
   const deletedAfterCommit = offsetRange(committed ?? log.startOffset, log.startOffset);
   const deletedUncommitted = intersect(classification.deletedUncommitted, classification.unknown);
+  const passed = subtract(intersect(classification.passedUncommitted, classification.unknown), deletedRange);
+  const passedCount = countOf(passed);
   const possibleCount = countOf(intersect(classification.unknown, classification.ambiguousSkip?.offsets ?? []));
   const consumption: PartitionConsumption = {
     counts,
@@ -224,6 +226,7 @@ function withCounts(
     ...(deletedUncommitted[0] && {
       deletedUncommitted: { offset: deletedUncommitted[0][0], count: sizeOf(deletedUncommitted) },
     }),
+    ...(passed[0] && passedCount > 0 && { passedUncommitted: { offset: passed[0][0], count: passedCount } }),
     unknownCause: counts.unknown === 0 ? null : classification.unknownCause,
     next: hasPosition ? (classification.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),

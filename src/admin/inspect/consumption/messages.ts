@@ -5,7 +5,7 @@ import { plural, pluralize } from '../../../common/base/text/counts.ts';
 import { nameOfPartition, type TopicPartition } from '../../../common/base/topic-partition.ts';
 import type { MissedRecords, PartitionConsumption, UnknownCause } from '../consumption-types.ts';
 import { formatList } from '../format.ts';
-import { deletedUncommittedOf, droppedCountOf, missedRecordsOf } from './totals.ts';
+import { droppedCountOf, missedRecordsOf, uncommittedRecordsOf } from './totals.ts';
 
 type Entry = TopicPartition & { readonly consumption?: PartitionConsumption | undefined };
 type Group = { readonly groupType: string; readonly partitions: readonly Entry[] };
@@ -41,10 +41,11 @@ export function missedRecordMessages(
   const estimatePrefix = partitions.some(({ consumption }) => consumption?.isSkipEstimate) ? '~' : '';
   const missed = [
     ...missedRecordsOf(partitions).filter(({ cause }) => includesCause(cause)),
-    ...(includesCause('deleted') ? deletedUncommittedOf(partitions) : []),
+    ...(includesCause('deleted') ? uncommittedRecordsOf(partitions, 'deletedUncommitted') : []),
+    ...(includesCause('seek') ? uncommittedRecordsOf(partitions, 'passedUncommitted') : []),
   ];
   const reasonOf = ({ topic, partition, offset, cause }: (typeof missed)[number]): string => {
-    if (cause === 'deleted' || cause === 'uncommitted') return cause;
+    if (cause === 'deleted' || cause === 'deletedUncommitted' || cause === 'passedUncommitted') return cause;
     const { recreated } = partitions.find((it) => it.topic === topic && it.partition === partition)?.consumption ?? {};
     if (recreated === undefined || offset > 0)
       return SKIP_TEXTS[groupType === 'share' && cause === 'latest' ? 'share' : cause];
@@ -52,7 +53,9 @@ export function missedRecordMessages(
   };
   return Array.from(groupBy(missed, reasonOf), ([reason, entries]) => {
     const total = entries.reduce((sum, { count }) => sum + count, 0);
-    if (reason === 'uncommitted')
+    if (reason === 'passedUncommitted')
+      return `${subject} passed ${recordsText(total, entries)} that a consumer had fetched and not committed.`;
+    if (reason === 'deletedUncommitted')
       return `${subject} may have lost records: ${recordsText(total, entries)} ${plural(total, 'was', 'were')} deleted before the group committed ${plural(total, 'it', 'them')}.`;
     return reason === 'deleted'
       ? `${subject} lost ${recordsText(total, entries)}: ${plural(total, 'it was', 'they were')} deleted before being consumed.`

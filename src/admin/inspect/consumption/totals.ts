@@ -49,15 +49,15 @@ export function missedRecordsOf(partitions: readonly Pick<Entry, 'consumption'>[
   return partitions.flatMap(({ consumption }) => consumption?.missed ?? []);
 }
 
-/** The records that were deleted before the group committed them, and that it may have fetched. */
-export function deletedUncommittedOf(
+/** The records that were deleted or passed before the group committed them, and that it may have processed. */
+export function uncommittedRecordsOf<Cause extends 'deletedUncommitted' | 'passedUncommitted'>(
   partitions: readonly (TopicPartition & Pick<Entry, 'consumption'>)[],
-): MissedRecords<'uncommitted'>[] {
-  return partitions.flatMap(({ topic, partition, consumption }) =>
-    consumption?.deletedUncommitted
-      ? { topic, partition, ...consumption.deletedUncommitted, cause: 'uncommitted' }
-      : [],
-  );
+  cause: Cause,
+): MissedRecords<Cause>[] {
+  return partitions.flatMap(({ topic, partition, consumption }) => {
+    const records = consumption?.[cause];
+    return records === undefined ? [] : { topic, partition, offset: records.offset, count: records.count, cause };
+  });
 }
 
 /**

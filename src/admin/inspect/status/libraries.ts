@@ -21,6 +21,14 @@ export function fetchesOnDemand({ software }: FetchHistoryView, { assignor }: Gr
   return assignor === KAFKAJS_ASSIGNOR || FETCHES_ON_DEMAND.test(software);
 }
 
+/** True for a library whose automatic commits include the record that the application is processing. */
+export function commitsRecordInProgress(client: {
+  readonly software?: string | undefined;
+  readonly clientId: string;
+}): boolean {
+  return COMMITS_ON_TIMER.test(`${client.software} ${client.clientId}`);
+}
+
 /**
  * The partitions whose last committed record the consumer may still be processing; empty unless its commits look automatic.
  * librdkafka and aiokafka commit on a timer, and include the record that they have just handed to the application.
@@ -34,7 +42,7 @@ export function autoCommittedInFlight(
   const isFrameworkTopic = (name: string): boolean =>
     isNamedLikeChangelogOf(groupId, name) || name.includes(`repartition__${groupId}--`);
   if (members.some(({ topics }) => topics.some(isFrameworkTopic))) return [];
-  if (session === undefined || !COMMITS_ON_TIMER.test(`${fetchHistory?.software} ${clientId}`)) return [];
+  if (session === undefined || !commitsRecordInProgress({ software: fetchHistory?.software, clientId })) return [];
   const commitTimes = partitions.flatMap((partition) => partition.commitHistory.map(([timeMs]) => timeMs));
   const times = [
     session.connectedMs,

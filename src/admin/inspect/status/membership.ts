@@ -4,6 +4,7 @@
  * concerned.
  */
 
+import { isOttlaClient } from '../../../common/base/client-ids.ts';
 import { formatCount, plural, pluralize } from '../../../common/base/text/counts.ts';
 import { durationText } from '../../../common/base/text/durations.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
@@ -96,7 +97,11 @@ export function withUncommittedRecord(
   evidence: GroupEvidence,
   prefix: CommandPrefix,
 ): Assessment {
-  const suspects = uncommittedFetches(lagging, consumerRunsOf(evidence, dead), evidence).map((it) => it.partition);
+  // Console consumers only print records. With a limit, they leave those behind that they have fetched ahead.
+  const runs = consumerRunsOf(evidence, dead).filter(
+    ({ clientId }) => clientId !== 'console-consumer' && !isOttlaClient(clientId),
+  );
+  const suspects = uncommittedFetches(lagging, runs, evidence).map((it) => it.partition);
   const [suspect] = suspects;
   if (suspect === undefined) return assessment;
   const place = messages.positionOf(suspect);
