@@ -2,8 +2,8 @@ import { writeSync } from 'node:fs';
 import { Session } from 'node:inspector';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
 
-/** No seed needs as much processor time: the longest take three seconds. */
-const LIMIT_SECONDS = 30;
+/** No seed needs as much CPU time. Five brokers with all kinds of client take up to a third of it on a busy machine. */
+const LIMIT_SECONDS = 120;
 const LOOK_INTERVAL_MS = 500;
 
 /**
