@@ -34,6 +34,8 @@ export class SimulatedFileSystem implements FileSystem {
   #life = 0;
   /** The life in which each lock file was locked. */
   readonly #locks = new Map<string, number>();
+  /** True after a power failure. It can leave the index of a sealed segment outdated, which a broker notices at its first use. */
+  hasLostPower = false;
   /** While set, writes and syncs fail with this error code, for example EIO. */
   failure: string | undefined;
   /** Called when a write or a sync has failed with that code. */
@@ -90,6 +92,7 @@ export class SimulatedFileSystem implements FileSystem {
   /** The machine stops: unsynced data and names are lost, and open files are closed. */
   crash(): void {
     this.kill();
+    this.hasLostPower = true;
     this.#root = this.#root.copy(this.#random);
   }
 

@@ -45,6 +45,8 @@ export interface DiskCopyOptions {
   readonly isBetweenOperations: boolean;
   readonly hasWrittenAll: boolean;
   readonly isPowerFailure: boolean;
+  /** True when the copied disk has lost its power earlier. */
+  readonly hadPowerFailure: boolean;
   trace(line: string): void;
 }
 
@@ -85,6 +87,7 @@ export class DiskCopy {
       // With an invented high watermark, uncommitted records would replace committed ones.
       const mayCompact = !this.#history.includes('wrong replication-offset-checkpoint');
       if (random.int(3) === 0 && mayCompact) this.#compact(manager);
+      if (this.#options.hadPowerFailure) this.#complaints.length = 0;
       this.#checkComplaints();
       const isClean = random.int(2) === 0;
       this.#history.push(isClean ? 'a start and a stop' : 'a start and a kill');
@@ -220,6 +223,7 @@ export class DiskCopy {
       manager.detectMissingRanges(log, () => committed.isCompacted);
       log.updateHighWatermark(end);
     }
+    this.#checkComplaints();
     return manager;
   }
 

@@ -151,6 +151,7 @@ export class RecoveryCheck {
       ...options,
       isBetweenOperations,
       isPowerFailure,
+      hadPowerFailure: this.#broker.disk.hasLostPower,
       hasWrittenAll: this.#broker.hasWrittenAll(),
     }).run();
   }
