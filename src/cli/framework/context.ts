@@ -37,6 +37,8 @@ export interface TerminalFlags {
   readonly stderr: boolean;
   /** True when stdout is written to a file, so neither a person nor another program reads it now. */
   readonly isStdoutFile?: boolean;
+  /** True when stdout is a socket, as in a child of Node. Unlike a pipe, it fails an empty write once the reader has gone. */
+  readonly isStdoutSocket?: boolean;
   /** True when stdin is a directory. Node gives an empty stream for it. */
   readonly isStdinDirectory?: boolean;
 }

@@ -13,6 +13,7 @@ import { workingDirectory } from '../../common/base/system/processes/working-dir
 import { safeLine, safeText } from '../../common/base/text/escape.ts';
 import type { Message } from '../../common/base/text/hint.ts';
 import { type ProcessIo, type ShutdownSignal, SIGNAL_EXIT_CODES, type ToolOutput } from './context.ts';
+import { displayWidth } from './display-width.ts';
 import { layOutMessage } from './message-layout.ts';
 
 const STDIN = 0;
@@ -50,6 +51,7 @@ export class BufferedOutput implements ToolOutput {
   readonly #laysOut: boolean;
   readonly #isTerminal: boolean;
   readonly #clock: Clock;
+  #sibling: BufferedOutput | undefined;
   #pendingStrings: string[] = [];
   #pendingLength = 0;
   #scheduled = false;
@@ -64,6 +66,12 @@ export class BufferedOutput implements ToolOutput {
     this.#isTerminal = stream.isTTY === true;
     this.#clock = clock;
     stream.on('error', (error: Error) => this.#onError(error));
+  }
+
+  /** A write to either output first sends what the other has buffered, because both may end on one screen. */
+  keepOrderWith(sibling: BufferedOutput): void {
+    this.#sibling = sibling;
+    sibling.#sibling = this;
   }
 
   #onError(error: NodeJS.ErrnoException): void {
@@ -83,6 +91,7 @@ export class BufferedOutput implements ToolOutput {
 
   write(data: Message | Uint8Array, onSent?: () => void): void {
     if (this.#closed) return;
+    if (this.#sibling !== undefined) this.#sibling.#flush();
     if (data instanceof Uint8Array) {
       this.#flush();
       this.#send(data, data.length, onSent);
@@ -117,7 +126,7 @@ export class BufferedOutput implements ToolOutput {
   }
 
   #send(data: string | Uint8Array, length: number, onSent?: () => void): void {
-    this.beforeSend();
+    if (length > 0) this.beforeSend();
     this.#inFlightBytes += length;
     this.#stream.write(data, (error) => {
       if (error) this.#onError(error);
@@ -134,11 +143,21 @@ export class BufferedOutput implements ToolOutput {
   }
 }
 
-/** Creates `ProcessIo.showStatus` for a terminal where the outputs are printed too. A pipe or a file gets no status. */
-export function statusLine(stream: OutputStream, outputs: readonly BufferedOutput[]): (line: string) => void {
+/**
+ * Creates `ProcessIo.showStatus` for a terminal where the outputs are printed too. A pipe or a file gets no status.
+ * @param isShared tells if other processes may print there, which cannot remove the status. It then fills its row, so that the
+ * terminal wraps their text to the next one.
+ */
+export function statusLine(
+  stream: OutputStream,
+  outputs: readonly BufferedOutput[],
+  isShared = (): boolean => false,
+): (line: string) => void {
   let isShown = false;
   const show = (line: string): void => {
-    if (stream.isTTY && (isShown || line !== '')) stream.write(`\r\x1b[K${safeLine(line)}`);
+    const text = safeLine(line);
+    const padding = line !== '' && isShared() ? Math.max(0, columnsOf(stream) - displayWidth(text)) : 0;
+    if (stream.isTTY && (isShown || line !== '')) stream.write(`\r\x1b[K${text}${' '.repeat(padding)}`);
     isShown = line !== '';
   };
   for (const output of outputs) output.beforeSend = () => show('');
@@ -271,10 +290,13 @@ export function calledAs([file = '', command]: readonly string[]): string {
 
 /** The streams, the environment and the signals of this process. */
 export function processIo(): ProcessIo {
-  const isStdoutFile = statsOf(STDOUT)?.isFile() === true;
+  const stdoutStats = statsOf(STDOUT);
+  const isStdoutFile = stdoutStats?.isFile() === true;
   const stdout = new BufferedOutput(isStdoutFile ? fileStream(STDOUT) : process.stdout, systemClock);
   const stderr = new BufferedOutput(process.stderr, systemClock, true);
-  const showStatus = statusLine(process.stderr, isStdoutFile ? [stderr] : [stdout, stderr]);
+  stdout.keepOrderWith(stderr);
+  const isInPipeline = (): boolean => [statsOf(STDIN), stdoutStats].some((it) => it?.isFIFO() || it?.isSocket());
+  const showStatus = statusLine(process.stderr, isStdoutFile ? [stderr] : [stdout, stderr], isInPipeline);
   const hangups = watchHangups();
   const sourceOf = (signal: ShutdownSignal): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
   const guarded: GuardedProcess = {
@@ -304,6 +326,7 @@ export function processIo(): ProcessIo {
       stdout: process.stdout.isTTY === true,
       stderr: process.stderr.isTTY === true,
       isStdoutFile,
+      isStdoutSocket: stdoutStats?.isSocket() === true,
       get isStdinDirectory() {
         return statsOf(STDIN)?.isDirectory() === true;
       },

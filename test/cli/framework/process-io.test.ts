@@ -1,10 +1,16 @@
 /** Goal: every tool ends at the second signal at the latest, or two seconds after the first, whatever it is doing. */
 
 import { EventEmitter } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import type { ShutdownSignal } from '../../../src/cli/framework/context.ts';
 import { GracefulShutdown } from '../../../src/cli/framework/graceful-shutdown.ts';
-import { type GuardedProcess, InterruptGuard, scheduleExit } from '../../../src/cli/framework/process-io.ts';
+import {
+  BufferedOutput,
+  type GuardedProcess,
+  InterruptGuard,
+  scheduleExit,
+} from '../../../src/cli/framework/process-io.ts';
 import { CapturedOutput } from '../../support/captured-output.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { TestIo } from '../../support/tool-io.ts';
@@ -122,4 +128,20 @@ test('what a finished tool has left open keeps its process for half a second at 
   expect(exit).not.toHaveBeenCalled();
   clock.advance(500);
   expect(exit.mock.calls).toEqual([[3]]);
+});
+
+test('stdout and stderr are sent in the order of their writes, and consecutive strings together', async () => {
+  const chunks: string[] = [];
+  const screen = new PassThrough().on('data', (chunk) => chunks.push(String(chunk)));
+  const stdout = new BufferedOutput(screen, new ManualClock());
+  const stderr = new BufferedOutput(screen, new ManualClock(), true);
+  stdout.keepOrderWith(stderr);
+  stderr.write('heading');
+  stdout.write(Buffer.from('record'));
+  stdout.write('a');
+  stdout.write('b');
+  stderr.write('trailer');
+  await stderr.drained();
+  await stdout.drained();
+  expect(chunks).toEqual(['heading', 'record', 'ab', 'trailer']);
 });

@@ -151,3 +151,12 @@ test('a pipe gets no status line', () => {
   statusLine(pipe, [])('Waiting');
   expect(pipe.read()).toBeNull();
 });
+
+test('an empty write, which only checks for a reader, leaves the status line', async () => {
+  const tty = Object.assign(new PassThrough(), { isTTY: true });
+  const stdout = new BufferedOutput(new PassThrough(), systemClock);
+  statusLine(tty, [stdout])('Waiting');
+  stdout.write('');
+  await stdout.drained();
+  expect(String(tty.read())).toBe(`${CLEAR_LINE}Waiting`);
+});

@@ -91,10 +91,8 @@ export async function addAcls({ admin, line, io }: AclsContext): Promise<void> {
       await printTable(io, 'Added:', added);
     }
   }
-  if (io.terminal.stderr) {
-    await io.stdout.drained();
+  if (io.terminal.stderr)
     for (const warning of aclWarnings(requested)) printLine(io, `${io.calledAs}: ${warning}`, 'stderr');
-  }
   if (line.output === 'json') printJson(io, { added: added.map(aclJson) });
 }
 

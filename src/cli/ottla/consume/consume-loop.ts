@@ -116,8 +116,12 @@ export class ConsumeLoop {
       onFlushed();
       this.#recordProgress();
     };
-    while (!this.isDone && !source.isAtEnd())
+    while (!this.isDone && !source.isAtEnd()) {
+      const { count } = this.output;
       await this.output.pollAndWrite(() => source.poll(POLL_TIMEOUT_MS, visit), confirm);
+      // Without a write, an idle consumer would outlive its reader.
+      if (this.output.count === count && this.#io.terminal.isStdoutSocket) this.#io.stdout.write('');
+    }
   }
 
   /** Returns false when the poll must end. */

@@ -139,8 +139,6 @@ async function connectAndRead(context: ConsumeContext): Promise<void> {
       const isSourceRelevant = options.replica !== undefined || Boolean(properties.get('client.rack'));
       if (!io.terminal.stderr || !isSourceRelevant) return;
       io.stderr.write(fetchSourceText(brokerId, notices.onServed(brokerId, partitions)));
-      // The line must come before the records.
-      void io.stderr.drained();
     },
   };
   const fetcher = await Fetcher.create(properties, { ...fetcherOptions, resetsToNearest: true });

@@ -145,16 +145,12 @@ export async function announce(
 ): Promise<void> {
   const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = startupInfo;
   if (io.output === 'json') {
-    if (wrongAddress !== undefined) {
-      io.stderr.write(`ottla: ${wrongAddress}\n`);
-      await io.stderr.drained();
-    }
+    if (wrongAddress !== undefined) io.stderr.write(`ottla: ${wrongAddress}\n`);
     io.stdout.write(`${JSON.stringify(ready)}\n`);
     return;
   }
   if (isZooKeeper === true) {
     printReady(startupInfo, ZOOKEEPER_REPLACEMENT_TEXT, io);
-    await io.stdout.drained();
     io.stderr.write(hintText`${ZOOKEEPER_NOTE}\n${lastLine}\n`);
     return;
   }
@@ -162,13 +158,11 @@ export async function announce(
   // The launcher of a cluster speaks for its nodes.
   if (clusterDir === undefined && launched !== true) await io.stdout.drained().then(() => printMovedTarget(io));
   if (wrongAddress !== undefined) {
-    await io.stdout.drained();
     io.stderr.write(hintText`ottla: ${wrongAddress}\n\n${lastLine}\n`);
     return;
   }
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   if (startupInfo.hasTopics === true && clientAccess === undefined) {
-    await io.stdout.drained();
     io.stderr.write(hintText`${lastLine}\n`);
     return;
   }
@@ -179,8 +173,6 @@ export async function announce(
       : hintText`  [[${exportLine(clientAccess)}]]\n${commands}\n${otherClientsText(clientAccess)}`;
   const settingsNote =
     settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
-  // The ready lines must be out before stderr continues them.
-  await io.stdout.drained();
   const heading = detach !== true ? 'In another terminal' : commands === '' ? 'To connect' : 'To try it';
   io.stderr.write(hintText`\n${heading}${settingsNote}:\n${lines}\n${lastLine}\n`);
 }

@@ -28,7 +28,6 @@ export async function startAsInstance(options: ServeOptions, io: CommandContext)
   if (typeof started === 'number') return started;
   const { name, announcement, isZooKeeper } = started;
   const commandFor = (command: string): string => `${commandName(io.env, io.cwd)} ${command} ${name}`;
-  await io.stderr.drained();
   if (!announcement.ready.wasRunning)
     await announce(
       announcement,
