@@ -1,10 +1,14 @@
+import { Help } from 'commander';
 import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
+
+/** `ottla start`, `stop`, `purge`, `ps` and `status` do the same, so only the text of the help leaves these out. */
+const OLDER_SUBCOMMANDS = ['up', 'down', 'purge', 'list', 'status'];
 
 export const command = defineCommand({
   name: 'cluster',
   summary: 'Kill, pause, isolate, add or restart nodes of a local cluster',
-  description: 'For a whole cluster, use ottla start --brokers 3, ottla status and ottla stop.',
+  description: 'For a whole cluster, use ottla start --brokers 3, ottla status, ottla stop and ottla purge.',
   examples: {
     'ottla cluster kill 2 && ottla status': 'Crash a node and see the failover',
     'ottla cluster start 2': 'Start it again',
@@ -18,6 +22,14 @@ export const command = defineCommand({
     'config configs': hintText`To read, use: [[ottla configs get --broker ID]]. To change the whole cluster, use: [[ottla configs set NAME=VALUE --broker default]]`,
     partitions: { meant: 'ottla topics describe' },
     unregister: { meant: 'ottla kafka-cluster unregister' },
+  },
+  configure(parser) {
+    const visible = parser.createHelp().visibleCommands(parser);
+    const visibleCommands = () => visible.filter((inner) => !OLDER_SUBCOMMANDS.includes(inner.name()));
+    parser.configureHelp({
+      ...parser.configureHelp(),
+      formatHelp: (_, helper) => new Help().formatHelp(parser, Object.assign(helper, { visibleCommands })),
+    });
   },
   subcommands: [
     () => import('./start.ts').then(({ start, restart, up }) => ({ start, restart, up })),

@@ -7,11 +7,14 @@ import { startOptions } from '../../instances/start-options.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
 import { type UnsetFlag, unsetOption } from '../../instances/unset-option.ts';
 
+/** The start options in the help. Those of `ottla serve` and `ottla cluster start` have the others. */
+const COMMON_FLAGS = ['--port', '--ephemeral', '--topic', '--allow-control', '--user', '--tls'];
+
 export const command = defineCommand<ServeOptions & UnsetFlag & { readonly create?: true }, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
   description:
-    'An instance starts with the options that it had. Further ones add to them: see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
+    'An instance starts with the options that it had. Further ones add to them. For all options, see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
   arguments: {
     '[instance...]': 'Names from ottla ps (default: on a terminal the selected one, else the default broker)',
   },
@@ -24,7 +27,7 @@ export const command = defineCommand<ServeOptions & UnsetFlag & { readonly creat
     unsetOption(),
     [...startOptions('serve'), ...startOptions('cluster')]
       .filter(({ long }, i, all) => long !== '--brokers' && all.findIndex((other) => other.long === long) === i)
-      .map((hidden) => hidden.hideHelp()),
+      .map((it) => it.hideHelp(!COMMON_FLAGS.includes(it.long ?? '')).helpGroup('Options:')),
   ],
   examples: {
     'ottla start': 'Run the default broker on 127.0.0.1:9092',
