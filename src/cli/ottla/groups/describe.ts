@@ -1,3 +1,4 @@
+import { memberName } from '../../../admin/doctor/member-name.ts';
 import { nameText } from '../../../admin/inspect/format.ts';
 import { type GroupOverview, groupOverviewJson, groupOverviews } from '../../../admin/inspect/overview/groups.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
@@ -65,7 +66,9 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
   if (status !== null && status.severity !== 'note' && !status.command?.startsWith('ottla groups describe '))
     parts[0] += suggestionText(status, io);
-  const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
+  const clients = new Map(
+    members.map((it) => [it.memberId, io.terminal.stdout ? memberName(it, members) : it.clientId]),
+  );
   const missed = MISSED_COLUMNS.filter(({ field }) => overview.records[field] > 0);
   const partitionRows = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>
     [
@@ -80,9 +83,9 @@ async function groupText(overview: GroupOverview, io: CommandContext): Promise<s
   );
   const columns = [...PARTITION_COLUMNS, ...missed.map(({ title }) => title), CLIENT_COLUMN];
   if (partitionRows.length > 0) parts.push(await terminalTable(columns, partitionRows, widthOf(io)));
-  const memberRows = members.map(({ clientId, host, memberId, partitions: assignment }) => {
+  const memberRows = members.map(({ host, memberId, partitions: assignment }) => {
     const owned = partitionsByTopic(assignment).map(([topic, numbers]) => `${topic}:${numbers.join(',')}`);
-    return [clientId, host, owned.join(' ') || 'none', memberId];
+    return [clients.get(memberId) ?? '', host, owned.join(' ') || 'none', memberId];
   });
   if (memberRows.length > 0) parts.push(await terminalTable(MEMBER_COLUMNS, memberRows, widthOf(io)));
   return parts.join('\n');

@@ -195,3 +195,24 @@ test.each([
 ])('%s is a time', (text, timeMs) =>
   expect(parsePosition(text, 1_700_000_000_000)).toMatchObject({ kind: 'to-time', timeMs }),
 );
+
+test('a terminal tells the members with one client id apart, and a pipe has their client id', async () => {
+  const consumers = [1, 2].map(() => ottla('consume orders --group workers'));
+  onTestFinished(async () => {
+    for (const { io } of consumers) io.interrupt('SIGINT');
+    await Promise.all(consumers);
+  });
+  const owners = await until('each member has a partition', async () => {
+    const group = (await overviews()).find(({ group }) => group === 'workers');
+    const ids = group?.partitions.flatMap(({ memberId }) => memberId ?? []) ?? [];
+    return new Set(ids).size === 2 ? ids : undefined;
+  });
+  const { stdout } = await ottla('groups workers', { terminal: true });
+  for (const [partition, id] of owners.entries()) {
+    expect(stdout).toMatch(new RegExp(`^orders +${partition} .* ottla-consume ${id.slice(-4)}$`, 'm'));
+    expect(stdout).toMatch(new RegExp(`^ottla-consume ${id.slice(-4)} .* orders:${partition} `, 'm'));
+  }
+  expect((await ottla('groups workers')).stdout.match(/^orders .* ottla-consume$|^ottla-consume {2}/gm)).toHaveLength(
+    4,
+  );
+});
