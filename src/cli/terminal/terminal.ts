@@ -172,9 +172,11 @@ const ROWS_PER_CHUNK = 40;
 /** A table cell. Its text is untrusted and gets escaped, so the colour is given separately. */
 export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
 
-/** True when a column holds only numbers, or `-` for unknown ones. On a terminal, sizes count too. */
+export const textOf = (cell: Cell = ''): string => (typeof cell === 'string' ? cell : cell.text);
+
+/** True when a column holds only numbers, or `-` for unknown ones. On a terminal, sizes and `2 of 3` count too. */
 function isNumeric(texts: readonly string[], isTerminal: boolean): boolean {
-  const number = isTerminal ? /^[-~]?(?:\d*|[\d.]+ [KMGTP]?i?B)$/ : /^[-~]?\d*$/;
+  const number = isTerminal ? /^[-~]?(?:\d*|[\d.]+ [KMGTP]?i?B|\d+ of \d+)$/ : /^[-~]?\d*$/;
   return texts.some((text) => /\d/.test(text)) && texts.every((text) => number.test(text));
 }
 
@@ -199,7 +201,7 @@ export async function terminalTable(
     const declared = typeof column === 'string' ? { title: column } : { ...column };
     if (columns !== undefined) declared.title = headerOf(declared.title);
     const empty = columns === undefined ? '' : '-';
-    const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text) || empty);
+    const texts = rows.map((row) => safeLine(textOf(row[index])) || empty);
     const width = texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), displayWidth(declared.title));
     return { ...declared, index, width, texts, isNumeric: isNumeric(texts, columns !== undefined) };
   });

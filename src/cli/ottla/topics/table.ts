@@ -3,11 +3,15 @@ import { durationText } from '../../../common/base/text/durations.ts';
 import { hintText, joinMessages, type Message } from '../../../common/base/text/hint.ts';
 import { sizeText } from '../../../common/base/text/sizes.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { displayWidth } from '../../framework/display-width.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
-import { terminalTable } from '../../terminal/terminal.ts';
+import { COLUMN_GAP, shortenTo } from '../../terminal/table-width.ts';
+import { type Cell, terminalTable, textOf } from '../../terminal/terminal.ts';
 import { countCell, lagText } from '../admin/status.ts';
 
 const MAX_GROUPS = 3;
+/** A column is dropped rather than shorten a group's name below this width. */
+const MIN_GROUP_WIDTH = 8;
 /** Time lag below this is normal between two offset commits, and is not shown. */
 const MIN_LAG_MS = 10_000;
 
@@ -33,36 +37,72 @@ export function groupText(topicGroup: TopicGroup, topic: string, isTerminal: boo
   return details.length === 0 ? group : `${group} (${details.join(', ')})`;
 }
 
-/** The cell with the groups that consume the topic (`readBy`). */
-function groupsText({ topic, readBy, unavailable }: TopicOverview, isTerminal: boolean): string {
+/** The cell with the groups that consume the topic (`readBy`), for a pipe. */
+function groupsText({ topic, readBy, unavailable }: TopicOverview): string {
   if (readBy.length === 0 && unavailable?.groups !== undefined) return 'unknown';
-  const texts = readBy.slice(0, MAX_GROUPS).map((group) => groupText(group, topic, isTerminal));
+  const texts = readBy.slice(0, MAX_GROUPS).map((group) => groupText(group, topic, false));
   return `${texts.join(', ')}${readBy.length > MAX_GROUPS ? ` and ${readBy.length - MAX_GROUPS} more` : ''}`;
 }
 
-/** @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts */
-export function overviewTable(topics: readonly TopicOverview[], columns?: number): Promise<string> {
+/** The same cell for a terminal. To fit `width` it names fewer groups, and at last only a shortened one with its lag. */
+function fittedGroupsText(overview: TopicOverview, width: number): string {
+  const { topic, readBy } = overview;
+  const isPlain = (it: TopicGroup) => Number(groupText(it, topic, true) === it.group);
+  const groups = readBy.toSorted((a, b) => isPlain(a) - isPlain(b));
+  const [first] = groups;
+  if (first === undefined) return groupsText(overview);
+  const more = (count: number) => (groups.length > count ? ` +${groups.length - count}` : '');
+  for (let count = MAX_GROUPS; count > 0; count--) {
+    const text =
+      groups
+        .slice(0, count)
+        .map((it) => groupText(it, topic, true))
+        .join(', ') + more(count);
+    if (displayWidth(text) <= width) return text;
+  }
+  const suffix = (first.lag || first.isLagPartial ? ` (lag ${lagText(first)})` : '') + more(1);
+  return shortenTo(first.group, Math.max(width - suffix.length, MIN_GROUP_WIDTH), 'middle') + suffix;
+}
+
+/**
+ * @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts
+ * @param inSyncCounts the size of the smallest ISR of each under-replicated topic
+ */
+export function overviewTable(
+  topics: readonly TopicOverview[],
+  columns?: number,
+  inSyncCounts?: ReadonlyMap<string, number>,
+): Promise<string> {
   const isTerminal = columns !== undefined;
   const hasLag = topics.some(({ readBy }) => readBy.some(({ lag }) => lag));
+  const replicasCell = ({ topic, replicationFactor }: TopicOverview): Cell =>
+    inSyncCounts?.has(topic)
+      ? { text: `${inSyncCounts.get(topic)} of ${replicationFactor}`, colour: 'yellow' }
+      : String(replicationFactor);
   const head = [
-    'Topic',
-    'Partitions',
+    { title: 'Topic' },
+    { title: 'Partitions' },
     ...(isTerminal ? [{ title: 'Replicas', dropOrder: 5 }] : []),
-    'Records',
+    { title: 'Records' },
     { title: 'Size', dropOrder: 3 },
     { title: 'Retention', dropOrder: 2 },
-    { title: 'Groups', dropOrder: hasLag ? 4 : 1, shorten: 'end' } as const,
   ];
   const rows = topics.map((topic) => [
     topic.topic,
     String(topic.partitions),
-    ...(isTerminal ? [String(topic.replicationFactor)] : []),
+    ...(isTerminal ? [replicasCell(topic)] : []),
     countCell(topic.records, topic.isEstimate),
     topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes, 'down'),
     retentionText(topic),
-    groupsText(topic, isTerminal),
   ]);
-  return terminalTable(head, rows, columns);
+  const freeWidth = head.reduce(
+    (free, { title }, i) =>
+      free - COLUMN_GAP - rows.reduce((widest, row) => Math.max(widest, textOf(row[i]).length), title.length),
+    columns ?? 0,
+  );
+  for (const [i, topic] of topics.entries())
+    rows[i]?.push(isTerminal ? fittedGroupsText(topic, freeWidth) : groupsText(topic));
+  return terminalTable([...head, { title: 'Groups', dropOrder: hasLag ? 4 : 1, shorten: 'end' }], rows, columns);
 }
 
 /** Explains what transactions do to the numbers of the table; empty when no topic has any. */

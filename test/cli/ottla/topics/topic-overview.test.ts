@@ -5,6 +5,7 @@ import { retentionText } from '../../../../src/admin/inspect/overview/topics.ts'
 import { tool as consumer } from '../../../../src/cli/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/cli/kafka/console-producer/command.ts';
 import { command as topics } from '../../../../src/cli/ottla/topics/command.ts';
+import { overviewTable } from '../../../../src/cli/ottla/topics/table.ts';
 import { durationText } from '../../../../src/common/base/text/durations.ts';
 import { sizeText } from '../../../../src/common/base/text/sizes.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
@@ -32,8 +33,12 @@ describe('the overview', () => {
   test('shows partitions, records, size, retention and consumers of every topic', async () => {
     const { stdout, stderr, code } = await bench.run(topics, []);
     expect(stderr).toBe('');
-    for (const columns of [72, 80, 120])
-      expect((await bench.run(topics, [], { terminal: true, columns })).stdout).toContain('workers (stopped, lag 1');
+    for (const [columns, groups] of [
+      [72, 'workers (lag 1)'],
+      [80, 'workers (lag 1)'],
+      [120, 'workers (stopped, lag 1)'],
+    ] as const)
+      expect((await bench.run(topics, [], { terminal: true, columns })).stdout).toContain(`7 days     ${groups}\n`);
     const onTerminal = stripVTControlCharacters((await bench.run(topics, [], { terminal: true })).stdout);
     expect(onTerminal).toMatch(/^TOPIC +PARTITIONS +REPLICAS +RECORDS .*\norders +2 +1 +5 /m);
     expect(code).toBe(0);
@@ -42,6 +47,19 @@ describe('the overview', () => {
     expect(stdout).toMatch(/^state +1 +1 +\d+ B +compacted$/m);
     expect(stdout).not.toContain('__consumer_offsets');
     expect((await bench.run(topics, ['--internal'])).stdout).toContain('__consumer_offsets');
+  });
+
+  test.each([
+    [120, 'order-fulfilment (lag 12), audit, billing +1'],
+    [94, 'order-fulfilment (lag 12), audit +2'],
+    [88, 'order-fulfilment (lag 12) +3'],
+    [80, 'order-…lment (lag 12) +3'],
+  ])('at %i columns it shortens the groups, and keeps their lag and all columns', async (columns, expected) => {
+    const [topic] = JSON.parse((await bench.run(topics, ['orders', '--json'])).stdout);
+    const lags = { audit: 0, billing: 0, mail: 0, 'order-fulfilment': 12 };
+    const readBy = Object.entries(lags).map(([group, lag]) => ({ group, lag }));
+    const table = stripVTControlCharacters(await overviewTable([{ ...topic, sizeBytes: 0, readBy }], columns));
+    expect(table.split('\n')[1]?.split(/ {2,}/)).toEqual(['orders', '2', '1', '5', '0 B', '7 days', expected]);
   });
 
   test('shows one topic, and reports a missing one', async () => {
