@@ -22,11 +22,11 @@ export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): 
   const { node, pid, metadataLag, isActiveController } = status;
   const { id, roles, rack } = node;
   const address = `${node.host}:${node.port ?? node.controllerPort}`;
-  const counts = {
-    leads: status.partitionsLed,
-    follows: status.partitionsFollowed,
-    outOfSync: status.partitionsOutOfSync,
-  };
+  const countsOf = (counts: NodeStatus['internal']) => ({
+    leads: counts.partitionsLed,
+    follows: counts.partitionsFollowed,
+    outOfSync: counts.partitionsOutOfSync,
+  });
   return {
     id,
     roles,
@@ -36,7 +36,7 @@ export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): 
     pid,
     state: stateOf(status),
     metadataLag,
-    ...(hasCounts && counts),
+    ...(hasCounts && { ...countsOf(status), internal: countsOf(status.internal) }),
   };
 }
 

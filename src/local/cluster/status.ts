@@ -2,11 +2,13 @@ import { diskProblem, toLogDirInfo } from '../../admin/inspect/problems/cluster-
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeLogDirsOnConnection } from '../../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../../client/admin/cluster/quorum.ts';
-import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
+import { describeTopics, type TopicDescription } from '../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
+import { successfulResults } from '../../client/results.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
+import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { isSecretProperty } from '../../common/base/text/secret-names.ts';
 import type { Cluster } from './cluster.ts';
@@ -23,8 +25,23 @@ const GRACE_MS = 1000;
 /** The status `problem` when DescribeQuorum times out: brokers hold the request while they know no quorum leader. */
 export const NO_RESPONSE = 'there was no response in time';
 
+interface ReplicaCounts {
+  partitionsLed: number;
+  partitionsFollowed: number;
+  /** The partitions that have an out-of-sync replica on this node. */
+  partitionsOutOfSync: number;
+}
+
+interface PartitionTotals {
+  topics: number;
+  partitions: number;
+  /** The partitions that have a leader and a replica out of sync, as in Kafka's metric. */
+  underReplicated: number;
+  withoutLeader: number;
+}
+
 /** A node as `ottla cluster status` shows it. */
-export interface NodeStatus {
+export interface NodeStatus extends Readonly<ReplicaCounts> {
   readonly node: NodeSpec;
   readonly state: NodeState;
   readonly pid: number | undefined;
@@ -33,37 +50,26 @@ export interface NodeStatus {
   /** Set when the broker reports a full or failed log directory. */
   readonly diskTrouble?: 'full' | 'failed' | undefined;
   readonly isActiveController: boolean;
-  readonly partitionsLed: number;
-  readonly partitionsFollowed: number;
-  /** The partitions that have an out-of-sync replica on this node. */
-  readonly partitionsOutOfSync: number;
+  /** The part of the partition counts that belongs to internal topics. */
+  readonly internal: ReplicaCounts;
   /** The number of metadata records that the node lacks; undefined when the leader does not report it. */
   readonly metadataLag: number | undefined;
   /** The nodes from which a network partition separates this one. */
   readonly cutOffFrom: readonly number[];
 }
 
-export interface ClusterStatus {
+export interface ClusterStatus extends Readonly<PartitionTotals> {
   readonly clusterId: string;
   readonly nodes: readonly NodeStatus[];
   /** The leader of the quorum and its epoch; -1 when unknown. */
   readonly activeController: number;
   readonly controllerEpoch: number;
-  readonly topics: number;
-  readonly partitions: number;
-  /** The partitions that have a leader and a replica out of sync, as in Kafka's metric. */
-  readonly underReplicated: number;
-  readonly withoutLeader: number;
+  /** The part of the totals that belongs to internal topics. */
+  readonly internal: PartitionTotals;
   /** Why some values are unknown; set when no broker that knows an active controller responded. */
   readonly problem: string | undefined;
   /** Running brokers that did not respond, or that know no active controller or only a former one. */
   readonly unaware: readonly number[];
-}
-
-interface ReplicaCounts {
-  led: number;
-  followed: number;
-  outOfSync: number;
 }
 
 /** One broker's view of the quorum and the unfenced brokers. */
@@ -139,26 +145,25 @@ function byFreshness(a: BrokerView, b: BrokerView): number {
 
 interface ReplicaStats {
   readonly counts: Map<number, ReplicaCounts>;
-  readonly totals: { topics: number; partitions: number; underReplicated: number; withoutLeader: number };
+  readonly totals: PartitionTotals;
 }
 
-function emptyReplicaStats(): ReplicaStats {
-  return { counts: new Map(), totals: { topics: 0, partitions: 0, underReplicated: 0, withoutLeader: 0 } };
-}
+type TopicStats = Readonly<Record<'all' | 'internal', ReplicaStats>>;
+
+const NO_REPLICAS: ReplicaCounts = { partitionsLed: 0, partitionsFollowed: 0, partitionsOutOfSync: 0 };
+const NO_TOPICS: TopicStats = { all: replicaStatsOf([]), internal: replicaStatsOf([]) };
 
 async function fetchReplicaStats(
   cluster: Cluster,
   { node, unfenced }: BrokerView,
   timeoutMs: number,
-): Promise<ReplicaStats> {
-  const replicas = emptyReplicaStats();
-  if (unfenced === undefined) return replicas;
+): Promise<TopicStats> {
+  if (unfenced === undefined) return NO_TOPICS;
   const client = await nodeAdminClient(cluster, node, timeoutMs);
-  await countReplicas(client, replicas).finally(() => client.close());
-  return replicas;
+  return countReplicas(client).finally(() => client.close());
 }
 
-interface ClusterView extends ReplicaStats {
+interface ClusterView extends TopicStats {
   readonly views: readonly BrokerView[];
   readonly freshest: BrokerView | undefined;
   readonly problem: string | undefined;
@@ -183,7 +188,7 @@ async function fetchClusterView(cluster: Cluster, alive: readonly NodeSpec[], ti
       problem ??= problemOf(error);
     }
   }
-  return { ...summary, ...emptyReplicaStats(), problem };
+  return { ...summary, ...NO_TOPICS, problem };
 }
 
 /**
@@ -194,12 +199,12 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
   const alive = cluster.nodes.filter(
     (node) => node.port !== undefined && cluster.process(node.id).state() === 'running',
   );
-  const { all, present } = countControllers(
+  const { all: voters, present } = countControllers(
     cluster.nodes.map(({ id, roles }) => ({ roles, ...processStatus(cluster, id) })),
   );
   // Without a majority there is no election to wait for.
-  const effectiveTimeoutMs = 2 * present > all ? timeoutMs : Math.min(timeoutMs, GRACE_MS);
-  const { views, freshest, counts, totals, problem, unaware } = await fetchClusterView(
+  const effectiveTimeoutMs = 2 * present > voters ? timeoutMs : Math.min(timeoutMs, GRACE_MS);
+  const { views, freshest, all, internal, problem, unaware } = await fetchClusterView(
     cluster,
     alive,
     effectiveTimeoutMs,
@@ -210,7 +215,6 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
   );
   const leaderEnd = logEndOffsets.get(quorum?.leaderId ?? -1);
   const nodes = cluster.nodes.map((node): NodeStatus => {
-    const found = counts.get(node.id);
     const end = logEndOffsets.get(node.id);
     return {
       node: withoutSecrets(node),
@@ -218,15 +222,15 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
       diskTrouble: views.find((view) => view.node.id === node.id)?.diskTrouble,
       isActiveController: quorum?.leaderId === node.id,
-      partitionsLed: found?.led ?? 0,
-      partitionsFollowed: found?.followed ?? 0,
-      partitionsOutOfSync: found?.outOfSync ?? 0,
+      ...(all.counts.get(node.id) ?? NO_REPLICAS),
+      internal: internal.counts.get(node.id) ?? NO_REPLICAS,
       metadataLag: end === undefined || leaderEnd === undefined ? undefined : Math.max(0, leaderEnd - end),
       cutOffFrom: cluster.isolatedFrom(node.id),
     };
   });
   const controllerEpoch = quorum?.leaderEpoch ?? -1;
   const activeController = quorum?.leaderId ?? -1;
+  const totals = { ...all.totals, internal: internal.totals };
   return { clusterId: cluster.spec.clusterId, nodes, activeController, controllerEpoch, ...totals, problem, unaware };
 }
 
@@ -254,23 +258,27 @@ export function withCurrentProcessStates(status: ClusterStatus, cluster: Cluster
   return { ...status, nodes };
 }
 
-export async function countReplicas(client: KafkaClient, { counts, totals }: ReplicaStats): Promise<void> {
-  const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
-  totals.topics = names.length;
-  for (const description of (await describeTopics(client, names)).values()) {
-    if (description instanceof KafkaError) continue;
-    for (const { leader, replicas, isr } of description.partitions) {
-      totals.partitions++;
-      if (leader === null) totals.withoutLeader++;
-      else if (isr.length < replicas.length) totals.underReplicated++;
-      const inSync = new Set(isr.map(({ id }) => id));
-      for (const { id } of replicas) {
-        const count = counts.get(id) ?? { led: 0, followed: 0, outOfSync: 0 };
-        counts.set(id, count);
-        if (id === leader?.id) count.led++;
-        else count.followed++;
-        if (!inSync.has(id)) count.outOfSync++;
-      }
+function replicaStatsOf(topics: readonly TopicDescription[]): ReplicaStats {
+  const counts: ReplicaStats['counts'] = new Map();
+  const totals = { topics: topics.length, partitions: 0, underReplicated: 0, withoutLeader: 0 };
+  for (const { leader, replicas, isr } of topics.flatMap(({ partitions }) => partitions)) {
+    totals.partitions++;
+    if (leader === null) totals.withoutLeader++;
+    else if (isr.length < replicas.length) totals.underReplicated++;
+    for (const { id } of replicas) {
+      const count = getOrInsert(counts, id, () => ({ ...NO_REPLICAS }));
+      if (id === leader?.id) count.partitionsLed++;
+      else count.partitionsFollowed++;
+      if (!isr.some((node) => node.id === id)) count.partitionsOutOfSync++;
     }
   }
+  return { counts, totals };
+}
+
+export async function countReplicas(client: KafkaClient): Promise<TopicStats> {
+  const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
+  const topics = [...successfulResults(await describeTopics(client, names)).values()];
+  const all = replicaStatsOf(topics);
+  all.totals.topics = names.length;
+  return { all, internal: replicaStatsOf(topics.filter(({ isInternal }) => isInternal)) };
 }

@@ -18,6 +18,7 @@ const STATUS: ClusterStatus = {
   partitions: 3,
   underReplicated: 0,
   withoutLeader: 0,
+  internal: { topics: 0, partitions: 0, underReplicated: 0, withoutLeader: 0 },
   problem: undefined,
   unaware: [],
   nodes: [1, 2, 3].map((id) => ({
@@ -36,6 +37,7 @@ const STATUS: ClusterStatus = {
     partitionsLed: 1,
     partitionsFollowed: 2,
     partitionsOutOfSync: 0,
+    internal: { partitionsLed: 0, partitionsFollowed: 0, partitionsOutOfSync: 0 },
     metadataLag: 12,
     cutOffFrom: id === 3 ? [1, 2] : [],
   })),
@@ -95,4 +97,24 @@ test('the table has zeros and the active controller, and no empty column', async
     '1|127.0.0.1:9092|running|broker, active controller|1|2|0|12|4000001',
     '2|127.0.0.1:9093|running|broker, controller|1|2|0|12|4000002',
   ]);
+});
+
+test('a terminal counts internal partitions apart, with their problems, and a pipe counts all', async () => {
+  const status: ClusterStatus = {
+    ...STATUS,
+    ...{ topics: 2, partitions: 33, underReplicated: 12, withoutLeader: 0 },
+    internal: { topics: 1, partitions: 30, underReplicated: 12, withoutLeader: 0 },
+    nodes: STATUS.nodes.map((node) => ({
+      ...node,
+      ...{ partitionsLed: 11, partitionsFollowed: 22, partitionsOutOfSync: 4 },
+      internal: { partitionsLed: 10, partitionsFollowed: 20, partitionsOutOfSync: 4 },
+    })),
+  };
+  const text = plain(await statusTable(status, new Window(200)));
+  expect(text).toMatch(/active controller +1 +2 +0 /);
+  expect(text).toContain('\nInternal topics have another 30 leaders and 60 followers (12 out of sync).\n');
+  expect(text).toContain('\n1 topic, 3 partitions, 0 under-replicated (and 12 internal), 0 without a leader;');
+  expect(await statusTable(status, new TestIo())).toMatch(
+    / 11 +22 +4 .*\n2 topics, 33 partitions, 12 under-replicated, 0 w/,
+  );
 });

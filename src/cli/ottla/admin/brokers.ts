@@ -1,3 +1,4 @@
+import type { PartitionInfo } from '../../../admin/inspect/topics.ts';
 import { withPermissionHint } from '../../../admin/operations/outcome.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../../../client/admin/cluster/quorum.ts';
@@ -8,7 +9,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { localInstances, RUNNING } from '../../../instances/instances.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import { warn } from '../../framework/warnings.ts';
-import { type NodeRow, nodeTable } from '../../terminal/node-table.ts';
+import { type NodeRow, nodeTable, type ReplicaCounts } from '../../terminal/node-table.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import type { AdminSession } from './session.ts';
 import { paragraph } from './status.ts';
@@ -28,6 +29,8 @@ interface Broker {
   readonly leads: number | null;
   /** The number of its follower replicas. */
   readonly follows: number | null;
+  /** The partitions of internal topics, which `leads` and `follows` include. */
+  readonly internal: ReplicaCounts;
   /** True when ACLs may hide topics, whose partitions are then not counted. */
   readonly isPartial: boolean;
 }
@@ -41,6 +44,12 @@ function activeController({ admin }: AdminSession, quorum: QuorumInfo | KafkaErr
     return withPermissionHint(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
   const id = quorum instanceof KafkaError ? admin.metadata.controllerId : quorum.leaderId;
   return id < 0 ? 'none is elected' : id;
+}
+
+function countsOf(id: number, partitions: readonly PartitionInfo[]): ReplicaCounts {
+  const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
+  const leads = hosted.filter(({ leader }) => leader === id).length;
+  return { leads, follows: hosted.length - leads, outOfSync: hosted.filter(({ isr }) => !isr.includes(id)).length };
 }
 
 function pipedCells({ id, address, rack, status, isController, leads, follows }: Broker): string[] {
@@ -91,14 +100,15 @@ export async function listBrokers(session: AdminSession) {
   ]);
   const controller = activeController(session, quorum);
   const nodes = new Map([...(registered?.nodes ?? []).map((node) => [node.id, node] as const), ...online]);
-  const partitions = [...initialMetadata.topics.values()].flatMap((topic) => topic.partitions);
+  const topics = [...initialMetadata.topics.values()];
+  const partitions = topics.flatMap((topic) => topic.partitions);
+  const internalPartitions = topics.flatMap((topic) => (topic.isInternal ? topic.partitions : []));
   const ids = [...new Set([...nodes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])].sort((a, b) => a - b);
   const controllerId = typeof controller === 'number' ? controller : null;
   const isHidden = isPartial && partitions.length === 0;
   const json = ids.map((id): Broker => {
     const node = nodes.get(id);
-    const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
-    const leads = hosted.filter(({ leader }) => leader === id).length;
+    const { leads, follows } = countsOf(id, partitions);
     return {
       id,
       address: node === undefined ? null : hostAndPort(node.host, node.port),
@@ -107,8 +117,9 @@ export async function listBrokers(session: AdminSession) {
       isController: controllerId === null ? null : id === controllerId,
       controllerId,
       leads: isHidden ? null : leads,
-      follows: isHidden ? null : hosted.length - leads,
+      follows: isHidden ? null : follows,
       isPartial,
+      internal: countsOf(id, internalPartitions),
     };
   });
   if (controllerId === null) warn(io, safeLine(`the active controller is unknown: ${controller}.`));
@@ -119,10 +130,12 @@ export async function listBrokers(session: AdminSession) {
     ...(isPartial ? ['Only the partitions of the topics on which you have the permission Describe are counted.'] : []),
   ];
   const head = ['ID', 'Address', 'Rack', 'Status', 'Controller', 'Leads', 'Follows'];
-  const rows = json.map((broker): NodeRow => {
-    const behind = partitions.filter(({ replicas, isr }) => replicas.includes(broker.id) && !isr.includes(broker.id));
-    return { ...nodeRow(broker, quorum), outOfSync: isHidden ? null : behind.length };
-  });
+  const rows = json.map(
+    (broker): NodeRow => ({
+      ...nodeRow(broker, quorum),
+      outOfSync: isHidden ? null : countsOf(broker.id, partitions).outOfSync,
+    }),
+  );
   return {
     json,
     rows,

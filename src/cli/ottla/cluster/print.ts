@@ -19,7 +19,7 @@ import { clusterRows, nodeRow } from '../../instances/node-rows.ts';
 import { readyView } from '../../instances/ready-view.ts';
 import { type NodeRow, nodeTable, rolesText } from '../../terminal/node-table.ts';
 import { plainTable, shortenTo, type TableColumn } from '../../terminal/table-width.ts';
-import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';
+import { type Cell, loadChalk, terminalTable, textOf } from '../../terminal/terminal.ts';
 
 export interface EventJson {
   /** A message such as `node 2 stopped`. */
@@ -43,7 +43,7 @@ export async function tableText(
 ): Promise<string> {
   if (io.terminal.stdout) return terminalTable(columns, rows, io.columns);
   const titles = columns.map((column) => (typeof column === 'string' ? column : column.title).toUpperCase());
-  const texts = rows.map((row) => row.map((cell) => safeLine(typeof cell === 'string' ? cell : cell.text)));
+  const texts = rows.map((row) => row.map((cell) => safeLine(textOf(cell))));
   return plainTable([titles, ...texts]);
 }
 
@@ -149,9 +149,14 @@ function summary(status: ClusterStatus, isTerminal: boolean): string {
   const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
   const problem = problemOf(status);
   if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;
+  // A terminal counts internal topics apart.
+  const apart = (field: keyof ClusterStatus['internal']): number => (isTerminal ? status.internal[field] : 0);
+  const size = (field: 'topics' | 'partitions', noun: string) => pluralize(status[field] - apart(field), noun, String);
+  const affected = (field: 'underReplicated' | 'withoutLeader', label: string) =>
+    `${status[field] - apart(field)} ${label}${apart(field) > 0 ? ` (and ${apart(field)} internal)` : ''}`;
   return (
-    `${pluralize(status.topics, 'topic', String)}, ${pluralize(status.partitions, 'partition', String)}${isTerminal && status.topics > 0 ? ' (including internal topics)' : ''}, ${status.underReplicated} under-replicated, ` +
-    `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
+    `${size('topics', 'topic')}, ${size('partitions', 'partition')}, ${affected('underReplicated', 'under-replicated')}, ` +
+    `${affected('withoutLeader', 'without a leader')}; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
   );
 }
 

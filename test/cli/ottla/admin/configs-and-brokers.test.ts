@@ -1,4 +1,5 @@
 /** Goal: `ottla configs` shows where each value comes from and catches typos, and `ottla brokers` shows the cluster as it is. */
+import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
@@ -117,7 +118,21 @@ test("brokers names the quorum's leader, and lists an offline broker that has re
     return all[2]?.status === 'offline' && all[leader - 1]?.isController === true;
   });
   expect((await brokers())[2]).toMatchObject({ id: 3, leads: 0, follows: 3, address: expect.stringMatching(/:\d+$/) });
+  await ottla('topics create pair -r 2', atCluster);
+  const topics = stripVTControlCharacters((await ottla('topics', { ...atCluster, terminal: true })).stdout);
+  expect(topics).toMatch(/^pair +1 +2 +0 .*\nspread +3 +2 of 3 +0 .*\nUnder-replicated: spread\./m);
+  expect(await ottla('topics', atCluster)).toMatchObject({ stdout: expect.not.stringContaining(' of '), stderr: '' });
 }, 120_000);
+
+test('a terminal counts internal partitions apart, and a pipe and JSON count all', async () => {
+  await ottla('groups reset billing --create -t orders --to start -y');
+  const [{ leads, internal }] = await json('brokers');
+  expect(internal).toEqual({ leads: leads - 2, follows: 0, outOfSync: 0 });
+  expect((await ottla('brokers')).stdout).toMatch(new RegExp(` ${leads} +0\n$`));
+  expect((await ottla('brokers', { terminal: true })).stdout).toMatch(
+    new RegExp(`controller +2\nInternal topics have another ${leads - 2} leaders?\\.\n$`),
+  );
+});
 
 test('elect-leaders takes --all in place of names', async () => {
   expect(await json('topics elect-leaders --all')).toContainEqual(expect.objectContaining({ topic: 'orders' }));
