@@ -47,6 +47,8 @@ const onlyCommands = (commands) => ({
     onResolve({ filter: /^\.\/(?:ottla|kafka)\/[\w-]+\/command\.ts$/ }, ({ path }) =>
       commands.includes(path.split('/').slice(1, 3).join('-')) ? undefined : { path, external: true },
     );
+    // The search for a suggestion needs every command.
+    onResolve({ filter: /\/nearest-command\.ts$/ }, () => ({ path: './commands-bundle.js', external: true }));
   },
 });
 

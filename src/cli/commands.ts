@@ -149,4 +149,5 @@ export const COMMAND_LIST: CommandList = {
   resolve: resolveCommandName,
   shortName,
   isScriptName,
+  nearest: async (...args) => (await import('./suggestions/nearest-command.ts')).nearestCommand(...args),
 };

@@ -6,6 +6,10 @@ import { processIo, scheduleExit } from './framework/process-io.ts';
 import { redactProcessTitle } from './framework/process-title.ts';
 import type { Tool } from './framework/tool.ts';
 
+/** The smaller bundles lack most commands, and so call this function of the whole one. */
+export const nearestCommand: typeof COMMAND_LIST.nearest = (args, unknown, io) =>
+  COMMAND_LIST.nearest(args, unknown, ioWith(io, { commands: COMMAND_LIST }));
+
 async function dispatch(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
   const context = createContext(io, COMMAND_LIST);
   const toolName = isScriptName(name) ? await resolveCommandName(name) : undefined;

@@ -3,6 +3,8 @@
 import { CommanderError } from 'commander';
 import { attempt } from '../common/base/errors.ts';
 import { packageVersion } from '../common/base/package-version.ts';
+import { similarName } from '../common/base/text/closest.ts';
+import { hintText } from '../common/base/text/hint.ts';
 import { COMMANDS, isScriptName, loadCommand, resolveCommandName, SECTIONS, shortName } from './commands.ts';
 import { type CommandContext, ioWith } from './framework/context.ts';
 import type { CommandDeclaration } from './framework/declaration.ts';
@@ -16,8 +18,7 @@ import { CommandParser } from './runner/parser.ts';
 import { ROOT, SHORT_HELP } from './runner/root.ts';
 import { contextFor, reportError, runAction } from './runner/run-command.ts';
 import { findUnicodeMangledArg } from './runner/stray-args.ts';
-import { hintFor, unknownCommand, unknownOption } from './runner/suggestions.ts';
-import { didYouMean } from './runner/typed-args.ts';
+import { unknownCommand, unknownOption } from './runner/suggestions.ts';
 
 const HELP = /^(?:help|--help|-h)$/;
 
@@ -31,19 +32,13 @@ function kafkaToolFor({ kafkaTools = {} }: CommandDeclaration, argv: readonly st
   return Object.keys(kafkaTools).find((tool) => kafkaTools[tool]?.some((action) => names.includes(action)));
 }
 
-function unknownArgumentError(
-  root: CommandParser,
-  arg: string,
-  meant: string | undefined,
-  args: readonly string[],
-): CommandError {
+function unknownArgumentError(arg: string): CommandError {
   // The value of an option may be a password.
   const [name = ''] = arg.split('=');
-  const hint = meant ? didYouMean(meant, args) : hintFor(ROOT.hints, name, args);
-  if (name.startsWith('-'))
-    return unknownOption(name, 'ottla', ['--help', ...root.options.flatMap(({ long }) => long ?? [])], hint);
-  const names = [...COMMANDS.keys()].flatMap((key) => [shortName(key), key]);
-  return unknownCommand(name, 'ottla', [...names, 'help', 'version'], args, hint);
+  // These two have no declaration.
+  const similar = similarName(name.replace(/^-+/, ''), ['help', 'version']);
+  const hint = similar && hintText`Did you mean: [[ottla ${similar}]]`;
+  return (name.startsWith('-') ? unknownOption : unknownCommand)(name, 'ottla', hint);
 }
 
 async function runDeclared(parser: CommandParser, argv: readonly string[], io: CommandContext): Promise<number> {
@@ -56,7 +51,7 @@ async function runDeclared(parser: CommandParser, argv: readonly string[], io: C
     await parser.parseAsync(argv, { from: 'user' }).catch((error: unknown) => {
       const pasted = findUnicodeMangledArg(argv);
       throw error instanceof CommandError && pasted !== undefined
-        ? error.with({ hint: `Note that ${pasted}.` })
+        ? error.with({ hint: `Note that ${pasted}.`, unknownWord: undefined })
         : error;
     });
     checkCommandLine(activeParser, argv, io);
@@ -113,15 +108,15 @@ async function dispatch(
   // rpk has these two commands below `topic`.
   if (arg === 'topic' && /^(?:consume|produce)$/.test(argv[0] ?? '')) return dispatch(root, argv, outer);
   const guess = isGuessed ? undefined : findGuess([arg, ...argv]);
-  if (guess?.action === 'run') return dispatch(root, [...guess.command.split(' '), ...guess.rest], outer, true);
-  const args = [...(outer.args ?? []), ...(guess?.rest ?? argv)];
+  if (guess !== undefined) return dispatch(root, [...guess.command.split(' '), ...guess.rest], outer, true);
+  const args = [...(outer.args ?? []), ...argv];
   const io = ioWith(outer, { name: `ottla ${arg}`, calledAs: `ottla ${arg}`, args });
   const runNamed = async (name = ''): Promise<number> => {
     const module = await COMMANDS.get(name)?.();
     if (module === undefined) {
       // The remaining arguments may request JSON output.
       attempt(() => root.passThroughOptions(false).parseOptions([...argv]));
-      throw unknownArgumentError(root, arg, guess?.command, args);
+      throw unknownArgumentError(arg);
     }
     if ('tool' in module)
       return (await import('./kafka/runner/run-tool.ts')).runKafkaTool(
@@ -156,6 +151,6 @@ export async function runProgram(argv: readonly string[], io: CommandContext): P
     io.stderr.write(fitHelp(SHORT_HELP, io));
     return 1;
   } catch (error) {
-    return reportError(contextFor(root, io), error);
+    return reportError(contextFor(root, ioWith(io, { args: argv })), error);
   }
 }

@@ -35,8 +35,10 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   readonly json?: JsonOutputStyle;
   /** The meanings of exit codes, where they differ from 0 for success and 1 for failure. */
   readonly exitCodes?: Readonly<Record<number, string>>;
-  /** The hints for options and subcommands that only other tools have. A key may have several words. `meant` is a command for "Did you mean". */
-  readonly hints?: Readonly<Record<string, Message | { readonly meant: string }>>;
+  /** Further words with which users guess this command, separated by spaces. They lead to a suggestion, and run nothing. */
+  readonly keywords?: string;
+  /** The explanations for unknown options and subcommands that no example answers. A key may have several words. */
+  readonly hints?: Readonly<Record<string, Message>>;
   readonly hidden?: true;
   /** The arguments are free-form, so they are not checked for stray arguments. */
   readonly takesCommandLine?: true;

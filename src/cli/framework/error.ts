@@ -36,6 +36,8 @@ export interface ErrorDetails {
   readonly kafka?: KafkaToolOutput | undefined;
   /** The next step, in complete sentences. One that ends with a command has no full stop. `hintText` marks commands. */
   readonly hint?: Message | undefined;
+  /** The typed word or option that names nothing. The nearest command replaces the hint, if there is one. */
+  readonly unknownWord?: string | undefined;
   /** For a write: `refused` when it was definitely not applied, `unknown` when it may have been. */
   readonly outcome?: 'refused' | 'unknown' | undefined;
   /** 1 by default. */

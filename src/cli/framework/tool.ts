@@ -48,6 +48,8 @@ export interface ToolDeclaration {
   readonly name: string;
   /** Its line in `ottla help --all`. */
   readonly summary: string;
+  /** Further words with which users guess this tool, separated by spaces. */
+  readonly keywords?: string;
   /** Each example has only the arguments after the tool's name. */
   readonly examples: Examples;
   /** The options of a tool that uses jopt-simple. */

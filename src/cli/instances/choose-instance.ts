@@ -60,7 +60,8 @@ export function getInstanceByName(name: string, all: readonly LocalInstance[], c
   const hint =
     nearest === undefined || isNodeId ? fallbackHint : joinMessages([`Did you mean ${nearest}?`, customHint], ' ');
   const message = `unknown instance ${safeLine(JSON.stringify(name))}`;
-  throw new CommandError('NOT_FOUND', message, { hint, outcome: 'refused' });
+  const unknownWord = nearest === undefined ? name : undefined;
+  throw new CommandError('NOT_FOUND', message, { hint, outcome: 'refused', unknownWord });
 }
 
 /** Prints which instance was chosen implicitly. On a terminal, the selected one and the only running one go without saying. */

@@ -1,6 +1,7 @@
 /** Turns declarations into commander's commands. */
 
 import { Command, type CommanderError, InvalidArgumentError, Option, type ParseOptionsResult } from 'commander';
+import { attempt } from '../../common/base/errors.ts';
 import { hintText, type Message } from '../../common/base/text/hint.ts';
 import { maskSecrets } from '../../common/base/text/secret-names.ts';
 import type { CommandContext, OutputFormat } from '../framework/context.ts';
@@ -12,7 +13,6 @@ import { option, optionGroup, storedAs, withAliases } from '../framework/options
 import { targetOptions } from '../targeting/options.ts';
 import { WRAPPED_HELP_CONFIG } from './help.ts';
 import { hintFor, unknownCommand, unknownOption } from './suggestions.ts';
-import { argsWithout } from './typed-args.ts';
 
 /** The options that the framework reads itself. */
 export interface GeneralOptions {
@@ -107,7 +107,7 @@ export class CommandParser extends Command {
         getErrHelpWidth: () => io.columns,
       })
       .exitOverride((error) => {
-        throw error.exitCode === 0 ? error : this.#usageError(error, io);
+        throw error.exitCode === 0 ? error : this.#usageError(error);
       });
     const runsItself = declaration.run !== undefined && argv !== undefined && this.#areOwnOptions(argv);
     for (const module of runsItself ? [] : await Promise.all(subcommands.map((load) => load())))
@@ -133,6 +133,12 @@ export class CommandParser extends Command {
     return parser.apply(declaration, io, argv);
   }
 
+  /** Tries a value on the parser of one of this command's options. */
+  acceptsValue({ parseArg, defaultValue }: Option, value: string): boolean {
+    this.invalidValue = undefined;
+    return attempt(() => [parseArg?.(value, defaultValue)]) !== undefined && this.invalidValue === undefined;
+  }
+
   #deferValidationErrors(commandOption: Option): Option {
     const { parseArg, long, short } = commandOption;
     if (parseArg === undefined) return commandOption;
@@ -149,33 +155,25 @@ export class CommandParser extends Command {
     });
   }
 
-  #hintFor(arg: string, args?: readonly string[]): Message | undefined {
+  #hintFor(arg: string): Message | undefined {
     return this.chain
       .slice(this.parent === null ? 0 : 1)
-      .reduce<Message | undefined>(
-        (outer, { declaration }) => hintFor(declaration?.hints, arg, args) ?? outer,
-        undefined,
-      );
+      .reduce<Message | undefined>((outer, { declaration }) => hintFor(declaration?.hints, arg) ?? outer, undefined);
   }
 
-  #usageError({ code, message }: CommanderError, io: CommandContext): CommandError {
-    const help = this.createHelp();
+  #usageError({ code, message }: CommanderError): CommandError {
     const [arg = ''] = this.args;
-    const names = help.visibleCommands(this).map((command) => command.name());
     if (this.invalidValue !== undefined) return this.invalidValue;
     if (code === 'commander.help') return usageError('missing subcommand');
-    if (code === 'commander.unknownCommand')
-      return unknownCommand(arg, this.path, names, argsWithout(io, arg), this.#hintFor(arg, argsWithout(io, arg)));
+    if (code === 'commander.unknownCommand') return unknownCommand(arg, this.path, this.#hintFor(arg));
     if (code !== 'commander.unknownOption') {
-      const hint = code === 'commander.excessArguments' ? this.#hintFor('ARGUMENT') : undefined;
-      return usageError(
-        message.replace(/^error: |\.$/g, ''),
-        hint ?? hintText`For examples, run: [[${this.path} --help]]`,
-      );
+      const isExcess = code === 'commander.excessArguments';
+      const hint = (isExcess && this.#hintFor('ARGUMENT')) || hintText`For examples, run: [[${this.path} --help]]`;
+      const unknownWord = isExcess ? this.args[this.registeredArguments.length] : undefined;
+      return usageError(message.replace(/^error: |\.$/g, ''), hint).with({ unknownWord });
     }
     // The value of a misspelt option may be a password.
     const [flag = ''] = (this.#unknownArgs[0] ?? '').split('=');
-    const flags = help.visibleOptions(this).flatMap(({ long }) => long ?? []);
-    return unknownOption(flag, this.path, flags, this.#hintFor(flag) ?? this.#hintFor(flag.slice(0, 2)));
+    return unknownOption(flag, this.path, this.#hintFor(flag) ?? this.#hintFor(flag.slice(0, 2)));
   }
 }

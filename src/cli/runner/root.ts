@@ -1,4 +1,3 @@
-import { hintText } from '../../common/base/text/hint.ts';
 import { defineCommand } from '../framework/declaration.ts';
 import { option } from '../framework/options/option.ts';
 
@@ -39,12 +38,5 @@ export const ROOT = defineCommand({
   },
   connects: true,
   json: 'lines',
-  hints: {
-    security: hintText`Use: [[ottla acls]], or: [[ottla users]]`,
-    'registry schema-registry sr subject subjects': hintText`To list, get, create, check or delete schemas, see: [[ottla schemas --help]]`,
-    up: hintText`For a broker, use: [[ottla start]]. For a cluster, use: [[ottla start --brokers 3]]. For a compose file, use: [[ottla compose up -d]]`,
-    reset: hintText`To delete an instance and its data: [[ottla purge NAME]]. To delete the records of a topic: [[ottla topics empty NAME]]. To rewind a group: [[ottla groups reset NAME --to start]]`,
-    down: hintText`For any instance, use: [[ottla stop]]. For a compose file, use: [[ottla compose down]]`,
-  },
   configure: (command) => command.passThroughOptions().helpOption(false).allowUnknownOption(),
 });

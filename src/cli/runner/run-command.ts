@@ -5,6 +5,7 @@ import { usageError } from '../framework/error.ts';
 import { printError, printResult } from '../framework/render.ts';
 import { printDeferredHints } from '../framework/warnings.ts';
 import type { CommandParser, GeneralOptions } from './parser.ts';
+import { withNearestCommand } from './suggestions.ts';
 
 const FRAMEWORK_OPTIONS = /^(?:output|json)$/;
 const TARGET_OPTIONS = /^(?:bootstrapServer|profile|commandConfig|commandProperty|connectTo)$/;
@@ -39,7 +40,8 @@ export function contextFor(command: CommandParser, io: CommandContext): CommandC
 /** Prints any thrown value as an error; OTTLA_DEBUG adds its stack. Returns the exit code. */
 export async function reportError(io: CommandContext, error: unknown): Promise<number> {
   if (io.env['OTTLA_DEBUG'] !== undefined && error instanceof Error) io.stderr.write(`${error.stack}\n`);
-  return printError(io, await (await import('../framework/classify-error.ts')).classifyError(error));
+  const classified = await (await import('../framework/classify-error.ts')).classifyError(error);
+  return printError(io, await withNearestCommand(classified, io));
 }
 
 /**

@@ -1,55 +1,43 @@
-/** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
+/** Errors for unknown commands and options. `cli/suggestions` finds the command that was meant. */
 
-import { similarName } from '../../common/base/text/closest.ts';
-import { hintText, type Message } from '../../common/base/text/hint.ts';
+import { hintText, joinMessages, type Message } from '../../common/base/text/hint.ts';
 import { findTypographicCharacter } from '../../common/base/text/pasted.ts';
+import type { CommandContext } from '../framework/context.ts';
 import type { CommandDeclaration } from '../framework/declaration.ts';
 import { type CommandError, usageError } from '../framework/error.ts';
-import { didYouMean } from './typed-args.ts';
 
-/** Finds the name of which `word` is a prefix or a likely typo. */
-export function similarWord(word: string, names: readonly string[]): string | undefined {
-  const sortedCharacters = (text: string): string => [...text].sort().join('');
-  const isClose = (name: string): boolean =>
-    name !== word && word.length > 2 && (name.startsWith(word) || sortedCharacters(name) === sortedCharacters(word));
-  return similarName(word, names) ?? names.find(isClose);
+export function hintFor(hints: CommandDeclaration['hints'], word: string): Message | undefined {
+  return Object.entries(hints ?? {}).find(([words]) => words.split(' ').includes(word))?.[1];
 }
 
-/** @param args the other arguments, which are added to the command that was meant */
-export function hintFor(
-  hints: CommandDeclaration['hints'],
-  word: string,
-  args: readonly string[] = [],
-): Message | undefined {
-  const hint = Object.entries(hints ?? {}).find(([words]) => words.split(' ').includes(word))?.[1];
-  return typeof hint === 'object' && 'meant' in hint ? didYouMean(hint.meant, args) : hint;
+/** @param path the command that lacks the word, such as `ottla cluster` */
+export function noMatchHint(path: string): Message {
+  return hintText`Nothing similar was found. For a list, run: [[${path === 'ottla' ? 'ottla help --all' : `${path} --help`}]]`;
 }
 
-/**
- * @param path the command before the word, such as `ottla cluster`
- * @param args the other arguments, which are added to a similar command
- */
-export function unknownCommand(
-  word: string,
-  path: string,
-  names: readonly string[],
-  args: readonly string[],
-  hint?: Message,
-): CommandError {
-  const similar = similarWord(word, names);
+/** @param hint the declared hint, which replaces the search */
+export function unknownCommand(word: string, path: string, hint?: Message): CommandError {
   const pasted = findTypographicCharacter(word);
-  const list = hintText`For a list, run: [[${path === 'ottla' ? 'ottla help --all' : `${path} --help`}]]`;
-  const suggestion = hint ?? (similar ? didYouMean(`${path} ${similar}`, args) : list);
-  return usageError(`unknown command ${JSON.stringify(word)}`, pasted === undefined ? suggestion : `It has ${pasted}.`);
+  return unknownWord(`unknown command ${JSON.stringify(word)}`, word, path, pasted ? `It has ${pasted}.` : hint);
 }
 
-/** @param flags the long options of the command */
-export function unknownOption(flag: string, path: string, flags: readonly string[], hint?: Message): CommandError {
-  const similar = similarWord(
-    flag.replace(/^-+/, ''),
-    flags.map((long) => long.slice(2)),
-  );
-  const suggestion =
-    similar === undefined ? hintText`For a list, run: [[${path} --help]]` : `Did you mean --${similar}?`;
-  return usageError(`unknown option ${flag}`, hint ?? suggestion);
+export function unknownOption(flag: string, path: string, hint?: Message): CommandError {
+  return unknownWord(`unknown option ${flag}`, flag, path, hint);
+}
+
+function unknownWord(message: string, word: string, path: string, hint: Message | undefined): CommandError {
+  return usageError(message, hint ?? noMatchHint(path)).with(hint === undefined ? { unknownWord: word } : {});
+}
+
+/** Replaces the hint of an error about an unknown word with the nearest command, if there is one. */
+export async function withNearestCommand(error: CommandError, io: CommandContext): Promise<CommandError> {
+  const { unknownWord: word } = error.details;
+  if (word === undefined || io.args === undefined) return error;
+  const nearest = await io.commands.nearest([...io.name.split(' ').slice(1), ...io.args], word, io);
+  if (nearest === undefined) return error;
+  const { line, droppedFlags } = nearest;
+  const omission = droppedFlags.length === 0 ? undefined : `Nothing similar to ${droppedFlags.join(' or ')} was found.`;
+  // The hint for an unknown instance lists those that exist.
+  const list = error.code === 'NOT_FOUND' ? error.details.hint : undefined;
+  return error.with({ hint: joinMessages([list, omission, hintText`Did you mean: [[${line}]]`], '\n') });
 }

@@ -20,6 +20,7 @@ type LogDirsCommandLine = CommandLine<typeof LOG_DIRS_OPTIONS>;
 const SPEC: CommandLineSpec<typeof LOG_DIRS_OPTIONS> = {
   name: 'kafka-log-dirs',
   summary: 'Show how much disk each partition takes',
+  keywords: 'disk du df storage usage',
   supportsJsonOutput: true,
   options: LOG_DIRS_OPTIONS,
   helpMessage: 'This tool helps to query log directory usage on the specified brokers.',

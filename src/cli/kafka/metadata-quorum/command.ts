@@ -21,6 +21,7 @@ import { REPLICATION_COLUMNS, REPLICATION_HEADERS, replicationRows, statusText }
 const SPEC: ArgparseSpec = {
   name: 'kafka-metadata-quorum',
   summary: 'Show and change the quorum of controllers',
+  keywords: 'quorum controller raft',
   supportsJsonOutput: true,
   parser: METADATA_QUORUM_PARSER,
   helpExitCode: 0,

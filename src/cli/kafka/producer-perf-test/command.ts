@@ -19,6 +19,7 @@ import { PerfStats } from './stats.ts';
 const SPEC: ArgparseSpec = {
   name: 'kafka-producer-perf-test',
   summary: 'Measure how fast records can be produced',
+  keywords: 'bench benchmark perf loadtest stress',
   parser: PRODUCER_PERF_TEST_PARSER,
   helpExitCode: 1,
   helpWithoutArguments: true,

@@ -76,6 +76,7 @@ export const create = defineCommand({
   name: 'create',
   aliases: ['add'],
   summary: 'Allow or deny operations on resources',
+  keywords: 'grant allow deny permit authorize',
   description: 'Each resource gets those of the operations that its type has. The options can be repeated.',
   options: () => aclOptions('create'),
   examples: {
@@ -140,6 +141,7 @@ export const remove = defineCommand({
   name: 'delete',
   aliases: ['rm', 'remove'],
   summary: 'Show the ACLs that match, and delete them',
+  keywords: 'revoke',
   description: 'The filter is that of ottla acls list. It must name a principal or a resource, unless --all is given.',
   options: () => [
     option('-y, --yes', 'Do not ask; a script needs this'),

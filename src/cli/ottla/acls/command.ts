@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
-import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
 import { type AclOptions, aclOptions } from './options.ts';
 
 export const command = defineCommand({
@@ -23,9 +23,9 @@ export const command = defineCommand({
   },
   subcommands: [() => import('./list.ts'), () => import('./changes.ts')],
   kafkaTools: { 'kafka-acls': ['list', 'add', 'remove', 'version', 'bootstrap-controller'] },
-  configure: allowUnknownSubcommand,
+  configure: (parser) => parser.allowExcessArguments(),
   async run([word], options: AclOptions, io) {
-    rejectSubcommand(word, options, io, { 'user users': { meant: 'ottla users' } });
+    if (word !== undefined) throw unknownCommand(word, io.name);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

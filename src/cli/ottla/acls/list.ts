@@ -9,6 +9,7 @@ export const list = defineCommand({
   name: 'list',
   aliases: ['ls', 'describe', 'get'],
   summary: 'List ACLs',
+  keywords: 'can whoami',
   description:
     'An ACL must match one value of each kind of option: principal, host, resource and operation. ' +
     '--allow-host matches only ACLs that allow, and --deny-host only those that deny.',

@@ -16,9 +16,8 @@ export interface AdminOptions {
   readonly dryRun?: true;
   /** The error for an {@link unsupportedOption}. */
   readonly unsupported?: CommandError;
-  /** The subcommand or its alias as it was typed, and the names of all visible subcommands. */
+  /** The subcommand or its alias as it was typed. */
   readonly subcommand?: string;
-  readonly subcommands?: readonly string[];
 }
 
 export const CLUSTER_HINTS = {
@@ -53,12 +52,7 @@ export function unsupportedOption(flags: string, hint: Message): Option {
   return option(flags).implies({ unsupported: usageError(`unsupported option ${flags.replace(', ', ' or ')}`, hint) });
 }
 
-/** Passes the subcommands to the actions, because the name of a topic or group can stand in their place. */
-export function exposeSubcommands(command: Command): void {
-  const names = command
-    .createHelp()
-    .visibleCommands(command)
-    .map((inner) => inner.name());
-  command.setOptionValue('subcommands', names);
+/** Passes the typed subcommand to the actions, because the name of a topic or group can stand in its place. */
+export function exposeSubcommand(command: Command): void {
   command.hook('preSubcommand', () => void command.setOptionValue('subcommand', command.args[0]));
 }

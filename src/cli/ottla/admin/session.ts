@@ -5,13 +5,11 @@ import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { getAuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
-import { joinMessages, type Message } from '../../../common/base/text/hint.ts';
+import { joinMessages } from '../../../common/base/text/hint.ts';
 import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Target } from '../../framework/target-state.ts';
 import { isRemote } from '../../instances/local-http-endpoints.ts';
-import { similarWord } from '../../runner/suggestions.ts';
-import { argsWithout, didYouMean } from '../../runner/typed-args.ts';
 import type { AdminOptions } from './options.ts';
 
 export interface AdminSession<Options = AdminOptions> {
@@ -67,8 +65,7 @@ export function requireWritable({ admin }: AdminSession, change: string): void {
   if (profile !== undefined) throw readOnlyError(profile, change);
 }
 
-/** The hint for a first argument that looks like a misspelt subcommand. */
-export function subcommandHint({ io, names: [first = ''], options }: AdminSession): Message | undefined {
-  const similar = options.subcommand === undefined ? similarWord(first, options.subcommands ?? []) : undefined;
-  return similar && didYouMean(`${io.name} ${similar}`, argsWithout(io, first));
+/** Returns an unknown name if the line has no subcommand, because the name may be meant as one. */
+export function possibleSubcommand({ options }: AdminSession, name: string | undefined): string | undefined {
+  return options.subcommand === undefined ? name : undefined;
 }

@@ -1,15 +1,6 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
-import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
-
-const HINTS = {
-  ...ADMIN_HINTS,
-  'start stop restart kill run serve up down pause resume --port --data-dir --detach -d': hintText`For a single broker, use: [[ottla start]], or: [[ottla stop]]. For one in a cluster, use: [[ottla cluster stop ID]], or: [[ottla cluster start ID]]`,
-  'add create': hintText`For a local cluster, use: [[ottla cluster add-broker]]`,
-  'remove rm delete decommission': hintText`For a local cluster, use: [[ottla cluster remove-broker ID]]`,
-  'config configs': { meant: 'ottla configs get --broker ID' },
-};
 
 export const command = defineCommand({
   name: 'brokers',
@@ -23,11 +14,11 @@ export const command = defineCommand({
   connects: true,
   watch: true,
   json: 'document',
-  hints: HINTS,
+  hints: ADMIN_HINTS,
   subcommands: [() => import('./list.ts')],
-  configure: allowUnknownSubcommand,
+  configure: (parser) => parser.allowExcessArguments(),
   async run([arg], options: AdminOptions, io) {
-    rejectSubcommand(arg, options, io, HINTS);
+    if (arg !== undefined) throw unknownCommand(arg, io.name);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

@@ -16,6 +16,7 @@ import { defineSubcommand, parseNodeId } from './subcommand.ts';
 export const addBroker = defineSubcommand({
   name: 'add-broker',
   summary: 'Add a broker and start it',
+  keywords: 'scale grow',
   options: () => [
     option('--port <port>', 'Its port, or 0 for a free one (default: the next)', integerInRange(0, 65_535)),
   ],
@@ -45,6 +46,7 @@ export const addBroker = defineSubcommand({
 export const removeBroker = defineSubcommand({
   name: 'remove-broker',
   summary: 'Reassign the replicas of a broker, and remove it',
+  keywords: 'decommission drain',
   arguments: { '<node>': 'Node ID' },
   examples: { 'ottla cluster remove-broker 4': 'Decommission broker 4' },
   writes: true,

@@ -1,5 +1,4 @@
 import { Help } from 'commander';
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 
 /** `ottla start`, `stop`, `purge`, `ps` and `status` do the same, so only the text of the help leaves these out. */
@@ -14,15 +13,7 @@ export const command = defineCommand({
     'ottla cluster start 2': 'Start it again',
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
-  hints: {
-    'create new run': { meant: 'ottla start --brokers 3' },
-    'delete destroy remove rm reset': { meant: 'ottla cluster purge' },
-    ARGUMENT: 'To name a cluster, use --name NAME.',
-    unpause: { meant: 'ottla cluster resume' },
-    'config configs': hintText`To read, use: [[ottla configs get --broker ID]]. To change the whole cluster, use: [[ottla configs set NAME=VALUE --broker default]]`,
-    partitions: { meant: 'ottla topics describe' },
-    unregister: { meant: 'ottla kafka-cluster unregister' },
-  },
+  hints: { ARGUMENT: 'To name a cluster, use --name NAME.' },
   configure(parser) {
     const visible = parser.createHelp().visibleCommands(parser);
     const visibleCommands = () => visible.filter((inner) => !OLDER_SUBCOMMANDS.includes(inner.name()));

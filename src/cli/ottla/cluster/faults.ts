@@ -5,6 +5,7 @@ import { defineSubcommand, NODE_ARGUMENT, parseNodeId } from './subcommand.ts';
 export const kill = defineSubcommand({
   name: 'kill',
   summary: 'Crash a node (kill -9)',
+  keywords: 'crash failover outage',
   arguments: NODE_ARGUMENT,
   examples: { 'ottla cluster kill 2': 'Force a failover of the partitions that node 2 leads' },
   async run({ open }, [node]) {
@@ -27,6 +28,7 @@ export const pause = defineSubcommand({
 export const resume = defineSubcommand({
   name: 'resume',
   summary: 'Resume a paused node',
+  keywords: 'unpause thaw',
   arguments: NODE_ARGUMENT,
   examples: { 'ottla cluster resume 2': 'End the pause of node 2' },
   async run({ open }, [node]) {
@@ -38,6 +40,7 @@ export const resume = defineSubcommand({
 export const partition = defineSubcommand({
   name: 'partition',
   summary: 'Partition the network between groups of nodes',
+  keywords: 'isolate disconnect split',
   arguments: { '<groups...>': 'Node IDs, with commas or spaces within a group and / between groups' },
   examples: { 'ottla cluster partition 1 / 2,3': 'Isolate node 1 from nodes 2 and 3' },
   async run({ open }, args) {

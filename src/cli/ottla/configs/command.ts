@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { ADMIN_HINTS, exposeSubcommands } from '../admin/options.ts';
+import { ADMIN_HINTS, exposeSubcommand } from '../admin/options.ts';
 import { type ConfigsCommandOptions, resourceOptions } from './resource.ts';
 
 export const command = defineCommand({
@@ -36,6 +36,6 @@ export const command = defineCommand({
       'bootstrap-controller',
     ],
   },
-  configure: exposeSubcommands,
+  configure: exposeSubcommand,
   run: async (args, options: ConfigsCommandOptions, io) => (await import('./get.ts')).get.run?.(args, options, io),
 });

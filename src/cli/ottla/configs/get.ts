@@ -7,7 +7,7 @@ import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
-import { type AdminSession, subcommandHint, withSession } from '../admin/session.ts';
+import { type AdminSession, possibleSubcommand, withSession } from '../admin/session.ts';
 import { paragraph, widthOf } from '../admin/status.ts';
 import { configResourceOf, existingConfigs, isKnownConfig, unknownConfigError } from './existing.ts';
 import {
@@ -72,7 +72,9 @@ function selection(session: AdminSession<ConfigsCommandOptions>): { resource: Co
   if (resource !== undefined) return { resource, names };
   const [first = '', ...rest] = names;
   if (initialMetadata.topics.has(first)) return { resource: { kind: 'topic', name: first }, names: rest };
-  throw usageError('the topic, broker or group is missing', subcommandHint(session) ?? RESOURCE_HINT);
+  throw usageError('the topic, broker or group is missing', RESOURCE_HINT).with({
+    unknownWord: possibleSubcommand(session, names[0]),
+  });
 }
 
 async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
@@ -89,11 +91,7 @@ async function getConfigs(session: AdminSession<ConfigsCommandOptions>) {
     if (found.length > 0 || isPattern(name)) return found.map(configOf);
     if (isClusterDefault(resource) && isKnownConfig(name, resource, entries))
       return [{ name, value: null, source: 'unset', isSensitive: false, isReadOnly: false }];
-    const [error, hint] = [
-      unknownConfigError(name, resource, entries),
-      name === names[0] ? subcommandHint(session) : undefined,
-    ];
-    throw hint === undefined ? error : error.with({ hint });
+    throw unknownConfigError(name, resource, entries).with({ unknownWord: possibleSubcommand(session, name) });
   });
   const overrideNames = entries
     .filter(({ source }) => source === overrideSourceOf(configResourceOf(resource)))

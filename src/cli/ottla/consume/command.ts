@@ -14,6 +14,8 @@ const WHERE_HELP =
 export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: string[] }, RecordJson>({
   name: 'consume',
   summary: 'Print the records of topics',
+  keywords:
+    'read cat subscribe sub receive fetch pull poll peek browse message record select less -C tail view scan grep search',
   description: 'With --output json, each record is one line that ottla produce --input json can read.',
   arguments: { '[topic...]': "Topics; * matches any text, as in 'orders-*'" },
   options: (io) => [
@@ -50,12 +52,14 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
   ],
   examples: {
     'ottla consume orders': 'Print all records of a topic, then wait for new ones',
-    'ottla consume orders --tail 10': 'Start with the newest ten records; see also ottla tail',
+    'ottla consume orders --tail 10': 'Begin with the newest ten records; see also ottla tail',
+    'ottla consume orders -n 5 -e': 'Print the first five records',
+    'ottla consume orders --grep tea -e': 'Search for a text',
     'ottla consume orders -k customer-7 --since 1d -e': 'Print the records of one key since yesterday',
-    "ottla consume orders --where 'header:trace=abc and value.total > 10' -e": 'Search in headers and JSON fields',
+    "ottla consume orders --where 'header:trace=abc and value.total > 10' -e": 'Compare headers and JSON fields',
     'ottla consume orders -g billing': 'Consume in a consumer group',
-    "ottla consume orders -f '%p:%o %k %s\\n'": 'Format each record, as in kcat',
-    'ottla consume orders --exit --output json > orders.jsonl': 'Back up a topic as JSON',
+    "ottla consume orders -f '%p:%o %k %s\\n'": 'Show partition, offset and key, in the format of kcat',
+    'ottla consume orders --exit --output json > orders.jsonl': 'Export a topic as JSON',
   },
   connects: true,
   json: 'records',

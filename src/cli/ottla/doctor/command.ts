@@ -7,6 +7,7 @@ import type { DoctorCommandOptions } from './examine.ts';
 export const command = defineCommand({
   name: 'doctor',
   summary: 'Diagnose problems of brokers, topics and consumer groups',
+  keywords: 'health check diagnose debug why troubleshoot problem under-replicated stuck',
   options: () => [
     option('-g, --group <group>', 'Only this group, and the topics that it consumes', notEmpty),
     option('-t, --topic <topic>', 'Only this topic, and the groups that consume it', notEmpty),

@@ -12,9 +12,5 @@ export const command = defineCommand({
     'ottla fault list': 'List the faults and their hits',
     'ottla fault remove --all': 'Remove all faults',
   },
-  hints: {
-    'create inject': { meant: 'ottla fault add' },
-    'rm delete clear': { meant: 'ottla fault remove' },
-  },
   subcommands: [() => import('./subcommands.ts')],
 });

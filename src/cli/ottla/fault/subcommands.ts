@@ -30,6 +30,7 @@ export const add = defineCommand({
   ...TEST_API_WRITE,
   name: 'add',
   summary: 'Add a fault; without an action, it only counts requests',
+  keywords: 'inject chaos',
   options: (io) => [
     optionGroup('Actions', [
       option('--error <name>', 'Respond with this error name or code', notEmpty),
@@ -74,6 +75,7 @@ export const remove = defineCommand<{ all?: true }, ResultOf<'removeFault' | 're
   ...TEST_API_WRITE,
   name: 'remove',
   summary: 'Remove a fault, and release the requests that it holds',
+  keywords: 'clear',
   arguments: { '[id]': 'Id from ottla fault list' },
   options: () => [option('--all', 'Remove all faults')],
   examples: { 'ottla fault remove 1': 'Remove one fault', 'ottla fault remove --all': 'Remove all faults' },

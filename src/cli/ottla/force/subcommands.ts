@@ -78,6 +78,7 @@ export const expireLocks = subcommandFor('expireLocks', formatExpiredLocks, {
 export const expireMember = subcommandFor('expireMember', formatExpiredMember, {
   name: 'expire-member',
   summary: 'Remove a group member as if its session had timed out',
+  keywords: 'evict kick',
   arguments: GROUP,
   options: () => [
     option('--client-id <id>', 'The member with this client.id (default: the only member)', notEmpty),

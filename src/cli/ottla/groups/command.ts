@@ -1,5 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
-import { ADMIN_HINTS, type AdminOptions, exactOption, exposeSubcommands, groupOptions } from '../admin/options.ts';
+import { ADMIN_HINTS, type AdminOptions, exactOption, exposeSubcommand, groupOptions } from '../admin/options.ts';
 
 export const command = defineCommand({
   name: 'groups',
@@ -28,7 +28,7 @@ export const command = defineCommand({
     'kafka-groups': ['list', 'version', 'group-type', 'protocol', 'consumer', 'share', 'streams'],
     'kafka-consumer-groups': ['describe', 'delete', 'reset-offsets', 'delete-offsets'],
   },
-  configure: exposeSubcommands,
+  configure: exposeSubcommand,
   async run(args, options: AdminOptions, io) {
     const isList = args.length === 0 && options.names === undefined;
     const subcommand = isList ? (await import('./list.ts')).list : (await import('./describe.ts')).describe;

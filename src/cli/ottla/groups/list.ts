@@ -25,6 +25,7 @@ export const list = defineCommand({
   name: 'list',
   aliases: ['ls'],
   summary: 'List groups with their members, lag and status',
+  keywords: 'lag',
   arguments: { '[group...]': 'List only these groups' },
   options: () => [exactOption(), groupOptions()],
   examples: { 'ottla groups list': 'List all groups', 'ottla groups list -w': 'Refresh the list every second' },

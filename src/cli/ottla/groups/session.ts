@@ -20,11 +20,12 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { localDiagnostics } from '../../instances/local-diagnostics.ts';
 import { localBrokerHttpTargets } from '../../instances/local-http-endpoints.ts';
+import { noMatchHint } from '../../runner/suggestions.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, promptName } from '../../terminal/terminal.ts';
 import { adminContextOf } from '../admin/changes.ts';
 import type { AdminOptions } from '../admin/options.ts';
-import { type AdminSession, requireWritable, subcommandHint, withSession } from '../admin/session.ts';
+import { type AdminSession, possibleSubcommand, requireWritable, withSession } from '../admin/session.ts';
 import { unavailableNotes } from '../admin/status.ts';
 
 export type GroupsSession<Options = AdminOptions> = AdminSession<Options> & VisibleGroups;
@@ -80,8 +81,7 @@ export function rejectedGroups({ admin, io, listings }: GroupsSession): Promise<
 export async function requireGroups(
   session: GroupsSession,
   names: readonly string[],
-  fallbackHint = subcommandHint(session) ??
-    hintText`For a list, run: [[${suggestOnTarget(session.io, session.io.name)}]]`,
+  fallbackHint = hintText`For a list, run: [[${suggestOnTarget(session.io, session.io.name)}]]`,
 ): Promise<GroupListing[]> {
   const { admin, incompleteReason, listings, initialMetadata } = session;
   const byName = new Map(listings.map((listing) => [listing.groupId, listing]));
@@ -99,13 +99,13 @@ export async function requireGroups(
   }
   const rejection = (await rejectedGroups(session)).get(missing);
   const similar = similarName(missing, byName.keys());
-  const hint = rejection ?? (similar === undefined ? fallbackHint : `Did you mean ${nameText(similar)}?`);
+  const nameHint = rejection ?? (similar === undefined ? undefined : `Did you mean ${nameText(similar)}?`);
+  const unknownWord = nameHint === undefined ? possibleSubcommand(session, missing) : undefined;
+  const isSubcommand = unknownWord !== undefined && names.length > 1;
   throw new CommandError(
     'GROUP_ID_NOT_FOUND',
-    `there is no ${group}${rejection ? '' : await hiddenByAclsSuffix(admin)}`,
-    {
-      hint,
-    },
+    `there is no ${isSubcommand ? 'subcommand or ' : ''}${group}${rejection ? '' : await hiddenByAclsSuffix(admin)}`,
+    { hint: nameHint ?? (isSubcommand ? noMatchHint(session.io.name) : fallbackHint), unknownWord },
   );
 }
 

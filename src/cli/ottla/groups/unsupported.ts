@@ -1,15 +1,13 @@
-/** The group subcommands of rpk and kaf that ottla has elsewhere. Each fails with the command to use. */
+/** Group subcommands of rpk and kaf. They fail as unknown commands, and not as unknown groups. */
 
-import { hintText } from '../../../common/base/text/hint.ts';
 import { openTarget } from '../../connection/ottla-session.ts';
 import { type CommandDeclaration, defineCommand } from '../../framework/declaration.ts';
-import { usageError } from '../../framework/error.ts';
-import { suggestOnTarget } from '../../targeting/suggested-command.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 
-function unsupported(name: string, purpose: string, command: string, exampleArgs: string): CommandDeclaration {
+function unsupported(name: string): CommandDeclaration {
   return defineCommand({
     name,
-    summary: `Suggest ${command}`,
+    summary: 'Suggest the command that ottla has instead',
     arguments: { '[word...]': 'Any arguments' },
     examples: {},
     json: 'document',
@@ -17,15 +15,11 @@ function unsupported(name: string, purpose: string, command: string, exampleArgs
     configure: (parser) => parser.helpOption(false).allowUnknownOption(),
     async run(_args, _options, io) {
       await openTarget(io);
-      throw usageError(
-        `unknown command "${name}"`,
-        hintText`${purpose}: [[${suggestOnTarget(io, command, exampleArgs.split(' '))}]]`,
-      );
+      throw unknownCommand(name, io.name);
     },
   });
 }
 
-const DELETE = ['To delete offsets', 'ottla groups', '--delete-offsets --group GROUP --topic TOPIC'] as const;
-export const deleteOffsets = unsupported('delete-offsets', ...DELETE);
-export const offsetDelete = unsupported('offset-delete', ...DELETE);
-export const peek = unsupported('peek', 'To see the record at an offset', 'ottla consume', 'TOPIC -p N -o OFFSET -n 1');
+export const deleteOffsets = unsupported('delete-offsets');
+export const offsetDelete = unsupported('offset-delete');
+export const peek = unsupported('peek');

@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { integerInRange, tailCount } from '../../framework/options/values.ts';
@@ -19,6 +18,5 @@ export const command = defineCommand<LogOptions, LogLine>({
     'ottla logs shop -f': 'Follow the log of the instance named shop',
   },
   json: 'lines',
-  hints: { '--name': hintText`Give the name as an argument: [[ottla logs NAME]]` },
   run: async (names, options, io) => (await import('./logs.ts')).logs(names, options, io),
 });

@@ -31,7 +31,9 @@ function extraArgumentError(arg: string, io: CommandContext): CommandError {
   const hint = isFile
     ? `To send the file as one record, use --file ${shellWord(arg)}; to send its lines, use < FILE`
     : hintText`To send a text, use: [[echo TEXT | ottla produce TOPIC]]. To send a file as one record, use --file PATH`;
-  return usageError('too many arguments: expected one topic', safeMessage(hint));
+  return usageError('too many arguments: expected one topic', safeMessage(hint)).with({
+    unknownWord: isFile ? undefined : arg,
+  });
 }
 
 function parsePartition(text: string): number | 'any' {
@@ -72,6 +74,8 @@ function ambiguousFormat(): never {
 export const command = defineCommand({
   name: 'produce',
   summary: 'Send lines or files to a topic as records',
+  keywords:
+    'send write publish pub push put post emit insert append producer -P -m -v --count --repeat echo upload seed',
   description: `Records with a key go to the partition of the key; the others go round-robin, from a random partition.
 
 --input json reads each line as a record in JSON, where "value": null is a tombstone. --output json and --json do not affect the input: they print one result at the end, with the number of records and their offsets.`,
@@ -100,9 +104,12 @@ export const command = defineCommand({
   ],
   examples: {
     'ottla produce orders': 'Send each line that you type',
+    "echo 'two teas' | ottla produce orders": 'Send one value',
+    'seq 100 | ottla produce orders': 'Generate 100 records',
     'ottla produce orders --key-separator :': 'Send lines with a key, such as customer-7:two teas',
     'ottla produce orders --file order.json': 'Send a file as one record',
-    'ottla consume orders --exit --output json | ottla produce copy --create 3 --input json': 'Copy a topic',
+    'ottla produce orders --input json < orders.jsonl': 'Import what ottla consume has exported',
+    'ottla consume orders --exit --output json | ottla produce archive --create -p any --input json': 'Copy a topic',
   },
   connects: true,
   writes: true,

@@ -31,7 +31,9 @@ function checkOptions(topic: string | undefined, options: ProduceOptions): void 
   if (keySeparator !== undefined && options.file.length > 0 && input === 'text')
     throw usageError('--file sends a whole file as one value', 'Set its key with --key, or send its lines with < FILE');
   if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
-    throw usageError('--message, --key-message and --avro-json need --schema or --schema-file');
+    throw usageError('--message, --key-message and --avro-json need --schema or --schema-file').with({
+      unknownWord: '--message',
+    });
   if (typeof schema === 'string' && /^https?:\/\/[^/]*@/i.test(schema))
     throw usageError('--schema takes a subject or an id', 'The URL of a registry goes after --schema-registry.');
   if (typeof schema === 'string' && options.schemaFile !== undefined)

@@ -52,6 +52,7 @@ export const add = defineCommand({
   name: 'add',
   aliases: ['create'],
   summary: 'Save an address and its credentials under a name',
+  keywords: 'connect login remote',
   description: "To take a secret from a variable: -X 'sasl.password=\u0024{env:STAGING_PASSWORD}'",
   arguments: { '<name>': 'Name for --profile' },
   options: () => [

@@ -1,6 +1,5 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { unknownCommand } from '../../runner/suggestions.ts';
-import { argsWithout } from '../../runner/typed-args.ts';
 
 export const command = defineCommand({
   name: 'profile',
@@ -14,7 +13,7 @@ export const command = defineCommand({
   subcommands: [() => import('./add.ts'), () => import('./list.ts'), () => import('./use.ts')],
   configure: (parser) => parser.helpCommand(true).allowExcessArguments(),
   async run([arg], options, io) {
-    if (arg !== undefined) throw unknownCommand(arg, io.name, ['add', 'list', 'use', 'remove'], argsWithout(io, arg));
+    if (arg !== undefined) throw unknownCommand(arg, io.name);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

@@ -41,6 +41,7 @@ async function selectName(nameArg: string | undefined, io: CommandContext): Prom
 export const use = defineCommand({
   name: 'use',
   summary: 'Select the cluster for later commands',
+  keywords: 'switch select checkout',
   arguments: { '[profile]': 'Profile, or instance from ottla ps' },
   options: () => [option('--none', 'Clear the selection, and use the local broker')],
   examples: { 'ottla profile use staging': 'Use a profile from now on', 'ottla profile use --none': 'Stop using it' },

@@ -4,6 +4,7 @@ import { option } from '../../framework/options/option.ts';
 export const command = defineCommand({
   name: 'ps',
   summary: 'List local brokers, clusters and compose projects',
+  keywords: 'instance container running',
   description:
     'ottla start, stop, restart, status, logs and purge take a name from this list. On a terminal, * marks the instance that commands without an address use.',
   // `docker ps` needs this option to show stopped containers.

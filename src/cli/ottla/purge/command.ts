@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import type { RemovedEvent } from './purge.ts';
@@ -6,6 +5,7 @@ import type { RemovedEvent } from './purge.ts';
 export const command = defineCommand<{ readonly yes?: true; readonly missing?: true }, RemovedEvent>({
   name: 'purge',
   summary: 'Stop a local broker, cluster or compose project, and delete its data',
+  keywords: 'rm remove destroy wipe nuke prune teardown delete',
   description: 'Your own files in a data directory stay. For one topic, use ottla topics empty.',
   arguments: { '[instance...]': 'Names from ottla ps' },
   options: () => [
@@ -19,7 +19,6 @@ export const command = defineCommand<{ readonly yes?: true; readonly missing?: t
   },
   writes: true,
   json: 'lines',
-  hints: { '--name': hintText`Give the name as an argument: [[ottla purge NAME]]` },
   run: async (names, { yes, missing }, io) =>
     (await import('./purge.ts'))[missing ? 'purgeMissing' : 'purge'](names, yes === true, io),
 });

@@ -7,6 +7,7 @@ import type { ReadyOptions } from './readiness.ts';
 export const command = defineCommand({
   name: 'ready',
   summary: 'Check whether a broker is ready, or wait for it',
+  keywords: 'ping alive',
   options: (io) => [
     option(
       '--wait <duration>',

@@ -14,6 +14,7 @@ const START_FLAGS = START_OPTIONS.map(([, spec]) => flagOf(spec)).flatMap((flag)
 export const command = defineCommand<RestartOptions, StartedEvent>({
   name: 'restart',
   summary: 'Stop a local broker, cluster or compose project, and start it with the same options',
+  keywords: 'reload reboot bounce',
   description: 'It then runs in the background. A broker reads its properties file again.',
   arguments: { '[instance...]': 'Names from ottla ps' },
   options: () => [
@@ -27,7 +28,6 @@ export const command = defineCommand<RestartOptions, StartedEvent>({
   },
   json: 'lines',
   hints: {
-    '--name': hintText`Give the name as an argument: [[ottla restart NAME]]`,
     [START_FLAGS.join(' ')]:
       hintText`A restart keeps the options. To change them, run: [[ottla stop NAME && ottla start NAME OPTIONS]]`,
   },

@@ -1,13 +1,11 @@
 import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { hintFor, unknownCommand } from '../../runner/suggestions.ts';
-import { argsWithout } from '../../runner/typed-args.ts';
 import { ADMIN_HINTS } from '../admin/options.ts';
 import { type RegistryUrlOptions, registryOptions } from './options.ts';
 
 const HINTS = {
   ...ADMIN_HINTS,
-  'subject subjects': hintText`To list the subjects, run: [[ottla schemas list]]`,
   'compatibility-level compatibility config mode':
     "Set it with the registry's REST API: PUT /config/SUBJECT or /mode/SUBJECT.",
   'references --references --reference': hintText`Imported files are registered as references; --import-path names their directory. To list them: [[ottla schemas get SUBJECT --json]]`,
@@ -41,6 +39,6 @@ export const command = defineCommand({
     const hint =
       hintFor(HINTS, arg) ??
       (/[-.]/.test(arg) ? hintText`To print a schema, use: [[ottla schemas get SUBJECT]]` : undefined);
-    throw unknownCommand(arg, io.name, ['list', 'get', 'create', 'check', 'delete'], argsWithout(io, arg), hint);
+    throw unknownCommand(arg, io.name, hint);
   },
 });

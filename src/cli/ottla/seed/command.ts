@@ -5,6 +5,7 @@ export const command = defineCommand({
   ...TEST_API_WRITE,
   name: 'seed',
   summary: 'Load topics, schemas, records and group offsets from a file',
+  keywords: 'apply',
   description: `ottla clear --reseed restores this state between two tests.\n${URL_VARIABLE_HELP}`,
   arguments: { '<file>': 'YAML or JSON file; its paths are relative to its directory' },
   examples: { 'ottla seed kafka.yaml': 'Write the content of a seed file to the running broker' },

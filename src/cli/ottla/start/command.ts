@@ -13,6 +13,7 @@ const COMMON_FLAGS = ['--port', '--ephemeral', '--topic', '--allow-control', '--
 export const command = defineCommand<ServeOptions & UnsetFlag & { readonly create?: true }, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
+  keywords: 'run daemon background cluster',
   description:
     'An instance starts with the options that it had. Further ones add to them. For all options, see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
   arguments: {

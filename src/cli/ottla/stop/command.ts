@@ -1,4 +1,3 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import type { StoppedEvent } from './stop.ts';
@@ -14,6 +13,5 @@ export const command = defineCommand<{ readonly all?: true }, StoppedEvent>({
     'ottla stop --all': 'Stop everything that ottla ps lists',
   },
   json: 'lines',
-  hints: { '--name': hintText`Give the name as an argument: [[ottla stop NAME]]` },
   run: async (names, { all }, io) => (await import('./stop.ts')).stop(names, all === true, io),
 });

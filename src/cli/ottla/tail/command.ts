@@ -1,3 +1,4 @@
+import { hintText } from '../../../common/base/text/hint.ts';
 import { InvalidArgumentError } from 'commander';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
@@ -24,6 +25,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
   ...consume,
   name: 'tail',
   summary: 'Print the newest records of topics',
+  keywords: 'log follow watch attach peek monitor',
   description:
     'The same as ottla consume --tail N, and without -f also --exit. With -n all, partitions are not merged by time.',
   options: (io) => [
@@ -42,10 +44,9 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
     'ottla tail orders -k customer-7 -n 1': 'Print the newest record of one key',
   },
   hints: {
-    '-g --group': 'Only the consume command joins a consumer group.',
+    '-g': hintText`To join a consumer group, use: [[ottla consume TOPIC -g GROUP]]`,
     '-e --exit': 'It is not needed: without -f, the command exits.',
     '--from-beginning': 'To print all records, use -n all.',
-    '--offset --until': 'Only the consume command reads a range of offsets or times.',
   },
   async run(args, { lines, follow, ...options }, io) {
     // As in `tail -5`.

@@ -52,6 +52,7 @@ export const alter = defineCommand({
   name: 'alter',
   aliases: ['alter-config', 'set-config', 'update'],
   summary: 'Change partitions, replication factor or configs',
+  keywords: 'compact',
   arguments: { '[topic...]': 'Topics to change' },
   options: () => [
     topicSpecOptions('New total number of partitions', 'New replication factor'),
@@ -65,6 +66,8 @@ export const alter = defineCommand({
     'ottla topics alter orders -c retention.ms=1d': 'Set the retention to one day',
     'ottla topics alter orders --delete-config retention.ms': "Use the broker's default again",
     'ottla topics alter orders -p 6': 'Grow to six partitions',
+    'ottla topics alter orders -r 3': 'Grow to three replicas',
+    'ottla topics alter prices -c cleanup.policy=compact': 'Compact a topic from now on',
   },
   writes: true,
   isDestructive: (args, { config = {}, deleteConfig = [] }: Options) =>

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { ADMIN_HINTS, type AdminOptions, exactOption, exposeSubcommands, formatOption } from '../admin/options.ts';
+import { ADMIN_HINTS, type AdminOptions, exactOption, exposeSubcommand, formatOption } from '../admin/options.ts';
 
 const KAFKA_ACTIONS = ['list', 'create', 'delete', 'alter', 'describe', 'version'];
 
@@ -52,7 +52,7 @@ export const command = defineCommand({
   kafkaTools: { 'kafka-topics': KAFKA_ACTIONS },
   translateKafkaArgs: toSubcommandArgs,
   configure(parser) {
-    exposeSubcommands(parser);
+    exposeSubcommand(parser);
     // These forms came after the subcommands, so they never list a topic that is named like one (isLegacyListing).
     for (const each of [parser, ...parser.commands])
       for (const event of ['guessed', 'option:o', 'option:J'])

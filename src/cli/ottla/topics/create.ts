@@ -54,7 +54,9 @@ export const create = defineCommand({
   ],
   examples: {
     'ottla topics create orders -p 3': 'Create a topic with three partitions',
-    'ottla topics create prices -r 2 -c cleanup.policy=compact': 'Create a compacted topic with two replicas',
+    'ottla topics create payments -r 3': 'Create a topic with three replicas of each partition',
+    'ottla topics create prices -c cleanup.policy=compact': 'Create a compacted topic',
+    'ottla topics create audit -c retention.ms=7d': 'Create a topic with a retention of seven days',
   },
   writes: true,
   json: 'document',

@@ -33,6 +33,7 @@ export const describe = defineCommand({
   name: 'describe',
   aliases: ['info', 'get'],
   summary: 'Show partitions, offsets and configs',
+  keywords: 'count size length leader replica isr offset partition watermark analyze -Q wc exist many len',
   arguments: { '[topic...]': 'Topics to describe; * matches any text' },
   options: () => [
     option('-c, --configs', 'Show all configs, not only the overrides'),

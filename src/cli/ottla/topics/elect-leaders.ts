@@ -19,6 +19,7 @@ const TYPE_HELP = 'preferred (default), or unclean for partitions without a lead
 export const electLeaders = defineCommand({
   name: 'elect-leaders',
   summary: 'Move the leadership of partitions to their preferred replicas',
+  keywords: 'election',
   arguments: { '[topic...]': 'Topics; by default all, with the internal ones' },
   options: () => [
     withAliases(option('--type <type>', TYPE_HELP).choices(['preferred', 'unclean']), '--election-type'),

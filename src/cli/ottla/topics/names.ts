@@ -10,9 +10,10 @@ import { hintText } from '../../../common/base/text/hint.ts';
 import { aclsMayHideTopics, hiddenByAclsSuffix } from '../../connection/security/hidden-topics.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { topicElsewhereHint } from '../../instances/running-elsewhere.ts';
+import { noMatchHint } from '../../runner/suggestions.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { canPrompt, confirmDeletion, promptName } from '../../terminal/terminal.ts';
-import { type AdminSession, subcommandHint } from '../admin/session.ts';
+import { type AdminSession, possibleSubcommand } from '../admin/session.ts';
 
 /**
  * Replaces each pattern with the topics that it matches, and says when there are none. As in the search of the web UI, internal
@@ -39,16 +40,22 @@ export async function requireTopics(session: AdminSession, names: readonly strin
   const topics = await withUnlistedTopics(admin, initialMetadata.topics, names);
   const missing = names.filter((name) => !topics.has(name));
   if (missing.length === 0) return names.flatMap((name) => topics.get(name) ?? []);
-  const similar = [...new Set(missing.flatMap((name) => similarName(name, initialMetadata.topics.keys()) ?? []))];
+  const [first = ''] = missing;
+  const elsewhereHint = topicElsewhereHint(first, io);
+  const similarTo = (name: string) => similarName(name, initialMetadata.topics.keys());
+  const unknownWord = (elsewhereHint ?? similarTo(first)) ? undefined : possibleSubcommand(session, first);
+  const isSubcommand = unknownWord !== undefined && names.length > 1;
+  const similar = isSubcommand ? [] : [...new Set(missing.flatMap((name) => similarTo(name) ?? []))];
   const hint =
-    topicElsewhereHint(missing[0] ?? '', io) ??
+    elsewhereHint ??
     (similar.length > 0 ? `Did you mean ${similar.join(', ')}?` : undefined) ??
-    (missing[0] === names[0] ? subcommandHint(session) : undefined) ??
     ((await aclsMayHideTopics(admin)) ? 'ACLs may hide it from you.' : undefined) ??
+    (isSubcommand ? noMatchHint(io.name) : undefined) ??
     (io.terminal.stderr ? hintText`For a list, run: [[${suggestOnTarget(io, io.name)}]]` : undefined);
-  throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.map(nameText).join(', ')}`, {
-    hint,
-  });
+  const what = isSubcommand
+    ? `subcommand or topic ${nameText(unknownWord)}`
+    : `topic ${missing.map(nameText).join(', ')}`;
+  throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no ${what}`, { hint, unknownWord });
 }
 
 /**

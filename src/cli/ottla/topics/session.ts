@@ -9,7 +9,7 @@ import type { AdminOptions } from '../admin/options.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
 import { listTopics } from './overview.ts';
 
-const LISTING_OPTIONS = new Set(['internal', 'exact', 'subcommand', 'subcommands']);
+const LISTING_OPTIONS = new Set(['internal', 'exact', 'subcommand']);
 
 /** Before there were subcommands, `ottla topics delete orders` listed two topics. It still does when both exist. */
 function isLegacyListing(args: readonly string[], { initialMetadata, options }: AdminSession): boolean {

@@ -7,6 +7,7 @@ import type { UiJson, UiOptions } from './ui.ts';
 export const command = defineCommand<UiOptions, UiJson>({
   name: 'ui',
   summary: 'Serve the web UI for any Kafka cluster',
+  keywords: 'open web browser console dashboard gui',
   description: 'Local brokers have the web UI built in; ottla status shows its URL.',
   options: () => [
     option(

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
+import { unknownCommand } from '../../runner/suggestions.ts';
 import { ADMIN_HINTS, type AdminOptions, formatOption } from '../admin/options.ts';
-import { allowUnknownSubcommand, rejectSubcommand } from '../admin/resources.ts';
 import { passwordOptions } from './password.ts';
 
 export const command = defineCommand({
@@ -17,11 +17,11 @@ export const command = defineCommand({
   connects: true,
   watch: true,
   json: 'document',
-  hints: { ...ADMIN_HINTS, '--list --describe': { meant: 'ottla users list' } },
+  hints: ADMIN_HINTS,
   subcommands: [() => import('./list.ts'), () => import('./create.ts'), () => import('./delete.ts')],
-  configure: allowUnknownSubcommand,
+  configure: (parser) => parser.allowExcessArguments(),
   async run([arg], options: AdminOptions, io) {
-    rejectSubcommand(arg?.replace(/:.*/s, ':...'), options, io);
+    if (arg !== undefined) throw unknownCommand(arg.replace(/:.*/s, ':...'), io.name);
     return (await import('./list.ts')).list.run?.([], options, io);
   },
 });

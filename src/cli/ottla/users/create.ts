@@ -192,6 +192,7 @@ export const update = defineCommand({
   name: 'update',
   aliases: ['alter', 'passwd'],
   summary: 'Change the password of a SCRAM user',
+  keywords: 'password',
   options: () => [mechanismOption("Change only this mechanism (default: all of the user's)"), sharedOptions()],
   examples: { 'ottla users update bob': 'Change a password; it is asked for' },
   async run(args, options: Options, io) {

@@ -65,6 +65,16 @@ test('a command in a partial bundle finds each Kafka tool to which it passes a l
 });
 
 test.each([
+  ['consume orders --limit 1', 'ottla consume orders --max 1'],
+  ['groups --members billing', 'ottla groups describe billing'],
+])('a partial bundle finds the nearest command for %s', async (line, command) => {
+  expect(await ottla('ottla', line.split(' '))).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`${command}\n`),
+  });
+});
+
+test.each([
   ['index.js', api],
   ['jest.js', jest],
   ['vitest.js', vitest],

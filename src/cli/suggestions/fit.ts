@@ -1,0 +1,185 @@
+/** Fits a typed line to one template: which words name the command, which become options, and which are values. */
+import type { Option } from 'commander';
+import { FilledTemplate, takes } from './filled-template.ts';
+import { accepts, findOption, optionNamed, optionWithInitial } from './options.ts';
+import { DECAY, POINTS } from './points.ts';
+import type { Slot, Template } from './templates.ts';
+import type { Token, TypedLine } from './typed-line.ts';
+import { kindOf } from './values.ts';
+import { FILLERS, READ_VERBS, similarity, stemsOf } from './vocabulary.ts';
+import { WordMatch } from './word-match.ts';
+
+export class Fit {
+  readonly template: Template;
+  readonly filled: FilledTemplate;
+  /** The options that the command lacks, each with the word after it. */
+  readonly dropped: { readonly flag: string; readonly value: string | undefined }[] = [];
+  score = 0;
+  /** False for a line that is only plausible if its unknown word is a name. */
+  explainsUnknown = false;
+
+  readonly #line: TypedLine;
+  readonly #words: WordMatch;
+  readonly #slots: readonly Slot[];
+  readonly #unread: Token[];
+  readonly #values: string[] = [];
+  /** The words after dropped options, which may be their values or else arguments. */
+  readonly #doubtfulValues: string[] = [];
+  #ignoresTypedCommand = false;
+
+  /** @param instances the names of the local instances */
+  constructor(template: Template, line: TypedLine, instances: readonly string[]) {
+    this.template = template;
+    this.filled = new FilledTemplate(template);
+    this.#line = line;
+    this.#words = new WordMatch(template);
+    this.#slots = template.stages.flatMap(({ slots }) => slots);
+    this.#unread = [...line.tokens];
+    this.#readTokens();
+    const add = (value: string): void => {
+      this.score += this.filled.addValue(value, instances.includes(value), this.#words.hasPurpose);
+    };
+    for (const value of this.#values) add(value);
+    for (const value of this.#doubtfulValues)
+      if (this.filled.openSlots.some((slot) => !slot.keepsSample && takes(slot, value))) add(value);
+    if (line.rest.length > 0 && template.command.registeredArguments.at(-1)?.name() !== 'command')
+      this.dropped.push({ flag: '--', value: line.rest[1] });
+    this.score +=
+      this.#words.cost +
+      this.filled.cost +
+      Number(template.isExample) * (this.#words.hasPurpose ? POINTS.example : POINTS.unrequestedExample) +
+      Number(this.#isTypedCommand && template.command.commands.length === 0) * POINTS.typedCommand +
+      Number(template.writes) * POINTS.write +
+      Number(template.isRare) * POINTS.rareCommand;
+  }
+
+  /** True when the template may be suggested, whatever its score. */
+  get isPlausible(): boolean {
+    const { writes, deletes, isExample, isTool } = this.template;
+    const { namesCommand, hasPurpose, asksForDeletion } = this.#words;
+    if (this.#ignoresTypedCommand || !(this.explainsUnknown || this.#beginsWithName)) return false;
+    if (deletes ? !asksForDeletion : writes && !namesCommand && !hasPurpose) return false;
+    // The examples of Kafka's tools show their required options.
+    return !isExample || isTool || hasPurpose || this.filled.isComplete;
+  }
+
+  get #isTypedCommand(): boolean {
+    return this.template.command === this.#line.command;
+  }
+
+  /** True for a line such as `orders info`. */
+  get #beginsWithName(): boolean {
+    const [first, ...others] = this.#line.tokens;
+    const { writes, isRare } = this.template;
+    const isName = first?.isUnknown === true && this.#values[0] === first.text && !this.filled.hasUnusedValues;
+    return (
+      isName &&
+      others.length === 1 &&
+      this.#words.namesCommand &&
+      !writes &&
+      !isRare &&
+      this.#slots.some((slot) => !slot.isOptional)
+    );
+  }
+
+  #readTokens(): void {
+    let weight = 1;
+    for (let token = this.#unread.shift(); token !== undefined; token = this.#unread.shift()) {
+      const { namingWords } = this.#words;
+      const points = token.isOption ? this.#readOption(token) : this.#readWord(token);
+      this.score += points * weight;
+      if (points > 0) weight *= DECAY;
+      if (token.isUnknown) this.explainsUnknown = points > POINTS.summary || this.#excuses(token, points);
+      if (token.command === undefined || this.#words.namingWords > namingWords) continue;
+      // A mere mention is enough for a command with subcommands: `topics export` leads to `consume`.
+      this.#ignoresTypedCommand ||= points <= 0 || token.command.commands.length === 0 || this.template.deletes;
+    }
+  }
+
+  /** True when the template is an answer although it says little about the unknown word. */
+  #excuses({ text, isOption, stems }: Token, points: number): boolean {
+    // A command that only reads may as well run without the option.
+    if (isOption) return this.#isTypedCommand && !this.template.writes && !this.template.isExample;
+    // An example has a place for the config or the text, as in `produce orders hello`.
+    if (
+      this.#isTypedCommand &&
+      (kindOf(text) === 'pair' ? this.template.isExample : this.template.stages[0]?.start === 'echo')
+    )
+      return true;
+    // In `logs orders`, the unknown word is only a name.
+    return this.#words.hasKeyword || (points > 0 && READ_VERBS.has(stems.join()));
+  }
+
+  /** Returns the points. */
+  #readWord(token: Token): number {
+    const { text, stems } = token;
+    const mayBeOption = token.command === undefined && (!FILLERS.has(text) || text === 'by');
+    const named = mayBeOption ? optionNamed(this.template.command, stems, this.#valueAfter(token)) : undefined;
+    // `broker 2` is an id, and `--brokers 2` a count.
+    const option = named?.long === `--${text}s` ? undefined : named;
+    // After two values, the words are a text to send.
+    if (FILLERS.has(text) && option === undefined && this.#values.length < 2) return 0;
+    const points = this.#words.add(token, true);
+    if (this.#labelsArgument(token)) return Math.max(points, POINTS.purpose);
+    if (option !== undefined && (points <= POINTS.purpose || this.#slots.some((slot) => slot.option === option))) {
+      this.#addOption(option, token);
+      return Math.max(points, option.long === `--${text}` ? POINTS.optionName : POINTS.option);
+    }
+    if (points > 0 || token.command !== undefined) return points;
+    if (/^(?:record|message)$/.test(stems.join())) return POINTS.ignoredWord;
+    this.#values.push(text);
+    return 0;
+  }
+
+  /** Returns the points. */
+  #readOption(token: Token): number {
+    const { command } = this.template;
+    const { text: flag } = token;
+    const value = this.#valueAfter(token);
+    const known = token.isUnknown && this.#isTypedCommand ? undefined : findOption(command, flag);
+    if (known !== undefined && accepts(command, known, value)) {
+      this.#addOption(known, token, flag);
+      return POINTS.option;
+    }
+    if (/^(?:--help|-h)$/.test(flag)) return 0;
+    // An option stands for a subcommand in `users --list`, but never for another command.
+    const points = this.#words.add(token, command.parent === this.#line.command);
+    const isLabel = this.#labelsArgument(token);
+    const byInitial = points === 0 && this.#isTypedCommand ? optionWithInitial(command, flag, value) : undefined;
+    const option = isLabel ? undefined : (optionNamed(command, token.stems, value) ?? byInitial);
+    if (option !== undefined) {
+      this.#addOption(option, token);
+      return Math.max(points, POINTS.optionName);
+    }
+    if (points > 0 || isLabel) {
+      if (token.value !== undefined) this.#values.push(token.value);
+      return points || POINTS.option;
+    }
+    this.dropped.push({ flag, value });
+    if (token.value === undefined && value !== undefined && this.#unread.shift()) this.#doubtfulValues.push(value);
+    return POINTS.droppedOption;
+  }
+
+  #valueAfter({ value }: Token): string | undefined {
+    return value ?? (this.#unread[0]?.isOption ? undefined : this.#unread[0]?.text);
+  }
+
+  /** True for a word such as `topic` or `--name` before the value of an argument, and for any option before a file. */
+  #labelsArgument(token: Token): boolean {
+    const value = this.#valueAfter(token);
+    if (value === undefined) return false;
+    const fitsAny = token.isOption && (/^--(?:name|to|into)$/.test(token.text) || kindOf(value) === 'file');
+    const isLabel = ({ valueName = '' }: Slot): boolean =>
+      fitsAny || similarity(token.stems.join(), stemsOf(valueName)) > 0;
+    return this.#slots.some((slot) => slot.option === undefined && isLabel(slot) && takes(slot, value));
+  }
+
+  #addOption(option: Option, token: Token, flag = option.long ?? ''): void {
+    const value = this.#valueAfter(token);
+    const takesValue = option.required || option.optional;
+    // A switch may replace an option with a value, as `--exit` does `--timeout 2s`.
+    const isValueObsolete = flag !== token.text && (value === 'true' || kindOf(value ?? '') === 'duration');
+    if ((takesValue || isValueObsolete) && token.value === undefined && value !== undefined) this.#unread.shift();
+    this.filled.addOption(option, flag, takesValue ? value : undefined);
+  }
+}
