@@ -382,7 +382,18 @@ export interface NewTopicRequest {
 
 // ---- Cluster ----
 
-export interface NodeSummary {
+/** GET /_/cluster/health, which the header polls. */
+export interface ClusterHealth {
+  /** The ids of the brokers that are down. A broker that was removed from the cluster is not among them. */
+  readonly downBrokers: readonly number[];
+  readonly hasController: boolean;
+}
+
+/** The replicas on one node. */
+export type ReplicaCounts = Record<'partitionsLed' | 'partitionsFollowed' | 'partitionsOutOfSync', number>;
+export type PartitionCounts = Record<'topicCount' | 'partitionCount' | 'underReplicated' | 'offline', number>;
+
+export interface NodeSummary extends Readonly<ReplicaCounts> {
   readonly id: number;
   readonly address: string;
   readonly rack: string | null;
@@ -392,9 +403,8 @@ export interface NodeSummary {
   readonly isActiveController: boolean;
   /** `fenced`: registered, but considered dead. */
   readonly state: 'running' | 'fenced' | 'unknown';
-  readonly partitionsLed: number;
-  readonly partitionsFollowed: number;
-  readonly partitionsOutOfSync: number;
+  /** The part of its replica counts that belongs to internal topics. */
+  readonly internal?: Readonly<ReplicaCounts> | undefined;
   /** The process, when `ottla cluster` started it. `cutOffFrom` lists the peers that it is partitioned from. */
   readonly process: { readonly state: 'running' | 'paused' | 'stopped'; readonly cutOffFrom: readonly number[] } | null;
   /** The address of the web UI on this node; null when it is unknown. */
@@ -405,17 +415,15 @@ export interface NodeSummary {
  * Event `cluster` of GET /_/cluster/live; also the response to GET /_/cluster/at?offset=N (the metadata at an earlier
  * offset).
  */
-export interface ClusterOverview {
+export interface ClusterOverview extends Readonly<PartitionCounts> {
   /** The offset of the last metadata record that is included; null when the web UI is not embedded in a broker. */
   readonly offset: number | null;
   readonly timeMs: number | null;
   readonly activeController: number;
   readonly controllerEpoch: number | null;
   readonly nodes: readonly NodeSummary[];
-  readonly topicCount: number;
-  readonly partitionCount: number;
-  readonly underReplicated: number;
-  readonly offline: number;
+  /** The part of the counts that belongs to internal topics. */
+  readonly internal?: Readonly<PartitionCounts>;
   /** At most 200 partitions: first those with a problem, then those of ordinary topics. */
   readonly partitions: readonly {
     readonly topic: string;

@@ -88,6 +88,9 @@ export class DiagnosisCache {
   /** The monotonic time at which the diagnosis is too old. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
 
+  /** The ids of the brokers that had replicas at the last diagnosis. */
+  readonly brokersWithReplicas = new Set<number>();
+
   /** The screens share one doctor. */
   static of(context: WebUiContext): DiagnosisCache {
     const cache = caches.get(context) ?? new DiagnosisCache(context);
@@ -129,6 +132,9 @@ export class DiagnosisCache {
     try {
       const examine = async (): Promise<Diagnosis> => {
         const { findings, skipped, checked, context: ruleContext } = await (await this.doctor()).examine();
+        this.brokersWithReplicas.clear();
+        for (const { partitions } of ruleContext.cluster.topics.values())
+          for (const { replicas } of partitions) for (const id of replicas) this.brokersWithReplicas.add(id);
         // `verdicts` are the group statuses.
         return { findings: [...findings, ...skipped], checked, verdicts: [...ruleContext.statuses.values()] };
       };

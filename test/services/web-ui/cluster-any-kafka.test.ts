@@ -36,6 +36,17 @@ test('offsets, sizes, leaders and the controller come from requests', async () =
   expect([past.status, await past.text()]).toEqual([404, expect.stringContaining('only an ottla broker')]);
 });
 
+test('the counts include internal topics, which are also counted apart', async () => {
+  const kafka = await start({ topics: [{ name: 'orders', partitions: 2 }, '_schemas'] });
+  const url = `${await servePage(kafka.bootstrapServers)}/_/cluster/live`;
+  expect(await first<ClusterOverview>(url, 'cluster')).toMatchObject({
+    topicCount: 2,
+    partitionCount: 3,
+    internal: { topicCount: 1, partitionCount: 1 },
+    nodes: [{ partitionsLed: 3, internal: { partitionsLed: 1 } }],
+  });
+});
+
 test('a large topic does not hide the partitions of the others', async () => {
   const kafka = await start({ topics: [{ name: 'clicks', partitions: 210 }, 'orders'] });
   const url = `${await servePage(kafka.bootstrapServers)}/_/cluster/live`;

@@ -1,8 +1,8 @@
-import { useSignal } from '@preact/signals';
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { messageOf } from '../../../common/base/errors.ts';
-import type { Diagnosis, ServerInfo, ServerInfoJson } from '../api.ts';
+import { plural, pluralize } from '../../../common/base/text/counts.ts';
+import type { ClusterHealth, Diagnosis, ServerInfo, ServerInfoJson } from '../api.ts';
 import { Dialog } from './components/basics.tsx';
 import { useDialog } from './components/hooks.ts';
 import { bindings, listenToKeys, useKeys } from './keys.ts';
@@ -12,22 +12,32 @@ import { SearchHelp } from './screens/records/search-help.tsx';
 import { prefetchRecords } from './screens/records/use-records.ts';
 import { readView } from './screens/records/view.ts';
 import { SCREENS, screenPath } from './screens.ts';
-import { closePrefetchedStream, otherWebUis, readOnlyReason, request, testApiDisabledReason } from './server.ts';
+import {
+  closePrefetchedStream,
+  faults,
+  findings,
+  otherWebUis,
+  readOnlyReason,
+  request,
+  testApiDisabledReason,
+  useFetch,
+} from './server.ts';
 import { watchMidnight } from './times.ts';
 
 const BADGE_REFRESH_MS = 15_000;
+/** A paused broker accepts a request and never responds. */
+const HEALTH_TIMEOUT_MS = 6000;
+const HEALTH_PATH = '/_/cluster/health';
+const MAX_NAMED_BROKERS = 3;
 const CONNECTING_MESSAGE_DELAY_MS = 1000;
 
 /** The number of problems that the doctor has found, shown on every screen. */
 function useProblemCount(): number {
-  const problems = useSignal(0);
   useEffect(() => {
     const poll = async (): Promise<void> => {
       if (document.hidden) return;
       const diagnosis = await request<Diagnosis>('GET', '/_/doctor?display').catch(() => undefined);
-      if (diagnosis !== undefined) {
-        problems.value = diagnosis.findings.filter(({ severity }) => severity === 'problem').length;
-      }
+      if (diagnosis !== undefined) findings.value = diagnosis.findings;
     };
     // Delayed, so that the initial screen loads first.
     const first = setTimeout(poll, 1500);
@@ -37,7 +47,32 @@ function useProblemCount(): number {
       clearInterval(timer);
     };
   }, []);
-  return problems.value;
+  return findings.value.filter(({ severity }) => severity === 'problem').length;
+}
+
+function healthProblem({ downBrokers: ids, hasController }: ClusterHealth): string | undefined {
+  if (ids.length === 0) return hasController ? undefined : 'No active controller';
+  if (ids.length > MAX_NAMED_BROKERS) return `${pluralize(ids.length, 'broker')} down`;
+  return `${plural(ids.length, 'Broker')} ${ids.join(', ')} down`;
+}
+
+/** The badge in the header while a broker is down. */
+function BrokerBadge({ isEmbedded }: Pick<ServerInfo, 'isEmbedded'>): JSX.Element {
+  const { value: health, errorMessage } = useFetch(HEALTH_PATH, {
+    load: () => request<ClusterHealth>('GET', HEALTH_PATH, undefined, HEALTH_TIMEOUT_MS),
+    refreshMs: isEmbedded ? 2000 : 5000,
+  });
+  const problem =
+    errorMessage === undefined ? health && healthProblem(health) : `${isEmbedded ? 'Broker' : 'Cluster'} unreachable`;
+  return (
+    <p aria-live="polite">
+      {problem !== undefined && (
+        <a class="badge broker-mark" href="/cluster" title={errorMessage}>
+          {problem}
+        </a>
+      )}
+    </p>
+  );
 }
 
 function KeysHelp({ onClose }: { readonly onClose: () => void }): JSX.Element {
@@ -92,10 +127,12 @@ function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
   const screens = SCREENS.filter(({ isShown }) => isShown(serverInfo));
   const name = screenPath(pathSegments.value);
   const currentScreen = screens.find((screen) => screen.path === name) ?? screens[0];
+  const hasFaultsTab = serverInfo.allowsControl || name === 'faults' || (faults.value?.length ?? 0) > 0;
+  const tabs = screens.filter(({ path }) => path !== 'faults' || hasFaultsTab);
   useKeys([
     { keys: '/', description: 'Search', run: () => document.querySelector<HTMLInputElement>('[data-search]')?.focus() },
     { keys: '?', description: 'Show the shortcuts', run: dialog.opener('keys') },
-    ...screens.map(({ path, title, key }) => ({
+    ...tabs.map(({ path, title, key }) => ({
       keys: `g ${key}`,
       description: `Go to ${title}`,
       run: () => navigate(`/${path}`),
@@ -114,7 +151,7 @@ function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
       <header class="bar">
         <Brand serverInfo={serverInfo} />
         <nav aria-label="Screens">
-          {screens.map(({ path, title }) => (
+          {tabs.map(({ path, title }) => (
             <a
               key={path}
               href={`/${path === 'records' ? '' : path}`}
@@ -125,8 +162,8 @@ function App({ serverInfo }: { readonly serverInfo: ServerInfo }): JSX.Element {
             </a>
           ))}
         </nav>
+        <BrokerBadge isEmbedded={serverInfo.isEmbedded} />
         {serverInfo.isEmbedded && <FaultBadge />}
-
         <p class="where" title={`Bootstrap servers: ${serverInfo.bootstrapServers}`}>
           {serverInfo.bootstrapServers}
         </p>

@@ -1,7 +1,7 @@
 import { type ReadonlySignal, signal, useSignal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { messageOf } from '../../../common/base/errors.ts';
-import type { ErrorResponse, FaultState, GroupDetail, Permission, ServerInfo, TopicDetail } from '../api.ts';
+import type { Diagnosis, ErrorResponse, FaultState, GroupDetail, Permission, ServerInfo, TopicDetail } from '../api.ts';
 
 const RETRY_MS = 2000;
 /**
@@ -11,6 +11,8 @@ const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
 
 /** The fault injection rules; undefined at first. Every event stream sends them. */
 export const faults = signal<readonly FaultState[] | undefined>(undefined);
+/** The doctor's findings, which the header polls. */
+export const findings = signal<Diagnosis['findings']>([]);
 export const openStreamPaths = signal<readonly string[]>([]);
 
 /** The web UIs of the other brokers, offered when this broker is unreachable. */
@@ -21,11 +23,17 @@ export const readOnlyReason = signal<string | undefined>(undefined);
 export const testApiDisabledReason = signal<string | undefined>(undefined);
 
 /** Calls the web UI's server. Throws an Error with the server's message, and the HTTP status as its cause. */
-export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: unknown): Promise<T> {
+export async function request<T>(
+  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  body?: unknown,
+  timeoutMs?: number,
+): Promise<T> {
   let response: Response;
   try {
     response = await fetch(path, {
       method,
+      signal: timeoutMs === undefined ? null : AbortSignal.timeout(timeoutMs),
       ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } }),
     });
   } catch {

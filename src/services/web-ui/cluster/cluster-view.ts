@@ -5,10 +5,11 @@ import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { AuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
-import { INTERNAL_TOPICS } from '../../../common/base/internal-topics.ts';
+import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { isInternalTopic } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { MetadataReader } from '../../../server/metadata/metadata-image.ts';
-import type { ClusterOverview, NodeSummary } from '../api.ts';
+import type { ClusterOverview, NodeSummary, PartitionCounts, ReplicaCounts } from '../api.ts';
 
 const MAX_PARTITIONS = 200;
 
@@ -29,60 +30,66 @@ function topCandidates(candidates: Candidate[]): Candidate[] {
   return candidates.sort((a, b) => a.rank - b.rank || a.row.partition - b.row.partition).slice(0, MAX_PARTITIONS);
 }
 
-/** Counts replicas and selects the partitions to show, in one pass. */
-class PartitionSummary {
-  readonly #counts = new Map<number, { led: number; followed: number; outOfSync: number }>();
-  #candidates: Candidate[] = [];
-  partitionCount = 0;
-  underReplicated = 0;
-  offline = 0;
+/** Counts topics, partitions, and the replicas on each node. */
+class Counter {
+  readonly totals: PartitionCounts = { topicCount: 0, partitionCount: 0, underReplicated: 0, offline: 0 };
+  readonly byNode = new Map<number, ReplicaCounts>();
 
-  add(partition: PartitionRow): void {
-    const { leader, replicas, isr, topic } = partition;
-    this.partitionCount++;
-    const isOffline = leader < 0;
-    const isUnderReplicated = isr.length < replicas.length;
-    if (isOffline) this.offline++;
-    else if (isUnderReplicated) this.underReplicated++;
-    const rank = (isOffline ? 0 : isUnderReplicated ? 2 : 4) + (INTERNAL_TOPICS.has(topic) ? 1 : 0);
-    this.#candidates.push({ rank, order: this.partitionCount, row: partition });
-    if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = topCandidates(this.#candidates);
-    for (const id of replicas) {
-      const count = this.#counts.get(id) ?? { led: 0, followed: 0, outOfSync: 0 };
-      this.#counts.set(id, count);
-      if (id === leader) count.led++;
-      else count.followed++;
-      if (!isr.includes(id)) count.outOfSync++;
+  add(partitions: readonly PartitionRow[]): void {
+    this.totals.topicCount++;
+    for (const { leader, replicas, isr } of partitions) {
+      this.totals.partitionCount++;
+      if (leader < 0) this.totals.offline++;
+      else if (isr.length < replicas.length) this.totals.underReplicated++;
+      for (const id of replicas) {
+        const counts = this.ofNode(id);
+        counts[id === leader ? 'partitionsLed' : 'partitionsFollowed']++;
+        if (!isr.includes(id)) counts.partitionsOutOfSync++;
+      }
     }
   }
 
-  view(position: MetadataPosition, topicCount: number, nodes: readonly NodeInfo[]): ClusterOverview {
-    const { partitionCount, underReplicated, offline } = this;
-    const rows = topCandidates(this.#candidates)
-      .sort((a, b) => a.rank - b.rank || a.order - b.order)
-      .map((candidate) => candidate.row);
+  ofNode(id: number): ReplicaCounts {
+    return getOrInsert(this.byNode, id, () => ({ partitionsLed: 0, partitionsFollowed: 0, partitionsOutOfSync: 0 }));
+  }
+}
+
+/** Counts replicas and selects the partitions to show, in one pass. */
+class PartitionSummary {
+  readonly all = new Counter();
+  readonly #internal = new Counter();
+  #candidates: Candidate[] = [];
+
+  addTopic(name: string, partitions: readonly PartitionRow[]): void {
+    const isInternal = isInternalTopic(name);
+    for (const [index, row] of partitions.entries()) {
+      const rank = (row.leader < 0 ? 0 : row.isr.length < row.replicas.length ? 2 : 4) + Number(isInternal);
+      this.#candidates.push({ rank, order: this.all.totals.partitionCount + index, row });
+      if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = topCandidates(this.#candidates);
+    }
+    this.all.add(partitions);
+    if (isInternal) this.#internal.add(partitions);
+  }
+
+  view(position: MetadataPosition, nodes: readonly NodeInfo[]): ClusterOverview {
     return {
       ...position,
-      topicCount,
-      partitionCount,
-      underReplicated,
-      offline,
+      ...this.all.totals,
+      internal: this.#internal.totals,
       nodes: nodes
-        .map((node) => {
-          const count = this.#counts.get(node.id);
-          return {
-            ...node,
-            isActiveController: node.id === position.activeController,
-            partitionsLed: count?.led ?? 0,
-            partitionsFollowed: count?.followed ?? 0,
-            partitionsOutOfSync: count?.outOfSync ?? 0,
-            process: null,
-            // The URL of the node's web UI; `withProcesses` sets it.
-            page: null,
-          };
-        })
+        .map((node) => ({
+          ...node,
+          isActiveController: node.id === position.activeController,
+          ...this.all.ofNode(node.id),
+          internal: this.#internal.ofNode(node.id),
+          process: null,
+          // The URL of the node's web UI; `withProcesses` sets it.
+          page: null,
+        }))
         .sort((a, b) => a.id - b.id),
-      partitions: rows,
+      partitions: topCandidates(this.#candidates)
+        .sort((a, b) => a.rank - b.rank || a.order - b.order)
+        .map((candidate) => candidate.row),
     };
   }
 }
@@ -96,9 +103,14 @@ export async function viewOfImage(
 ): Promise<ClusterOverview> {
   const summary = new PartitionSummary();
   for (const { name, partitions } of image.topics()) {
-    partitions.forEach(({ leader, replicas, isr }, partition) => {
-      summary.add({ topic: name, partition, leader, replicas, isr });
-    });
+    const rows = partitions.map(({ leader, replicas, isr }, partition) => ({
+      topic: name,
+      partition,
+      leader,
+      replicas,
+      isr,
+    }));
+    summary.addTopic(name, rows);
     if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
   const nodes = new Map<number, NodeInfo>();
@@ -115,7 +127,7 @@ export async function viewOfImage(
     const address = listener === undefined ? '' : `${listener.host}:${listener.port}`;
     nodes.set(id, { id, address, rack: null, isBroker: false, isController: true, state: 'unknown' });
   }
-  return summary.view(position, image.topicCount, [...nodes.values()]);
+  return summary.view(position, [...nodes.values()]);
 }
 
 /** Builds the view with admin requests, which work against any Kafka cluster. */
@@ -133,23 +145,27 @@ export async function viewFromAdminClient(
   const names = topics.map(({ name }) => name);
   for (const topic of (await describeTopics(client, names)).values()) {
     if (topic instanceof KafkaError) continue;
-    for (const { partition, leader, replicas, isr } of topic.partitions) {
+    const rows = topic.partitions.map(({ partition, leader, replicas, isr }) => {
       const ids = { replicas: replicas.map(({ id }) => id), isr: isr.map(({ id }) => id) };
-      summary.add({ topic: topic.name, partition, leader: leader?.id ?? -1, ...ids });
-    }
+      return { topic: topic.name, partition, leader: leader?.id ?? -1, ...ids };
+    });
+    summary.addTopic(topic.name, rows);
   }
   const voters = new Set(quorum?.voters.map(({ replicaId }) => replicaId));
   const nodes = cluster.nodes.map(({ id, host, port, rack, isFenced }): NodeInfo => {
     const state = isFenced ? 'fenced' : 'running';
     return { id, address: `${host}:${port}`, rack: rack ?? null, isBroker: true, isController: voters.has(id), state };
   });
-  for (const id of voters) {
+  for (const id of new Set([...voters, ...summary.all.byNode.keys()])) {
     if (nodes.some((node) => node.id === id)) continue;
-    nodes.push({ id, address: '', rack: null, isBroker: false, isController: true, state: 'unknown' });
+    // Kafka before 4.0 omits fenced brokers, but their replicas name them.
+    const isBroker = summary.all.byNode.has(id);
+    const state = isBroker ? 'fenced' : 'unknown';
+    nodes.push({ id, address: '', rack: null, isBroker, isController: voters.has(id), state });
   }
   const activeController = quorum?.leaderId ?? cluster.controller?.id ?? -1;
   const position = { offset: null, timeMs: null, activeController, controllerEpoch: quorum?.leaderEpoch ?? null };
-  return summary.view(position, topics.length, nodes);
+  return { ...summary.view(position, nodes), topicCount: topics.length };
 }
 
 async function withFencedBrokers(client: KafkaClient) {

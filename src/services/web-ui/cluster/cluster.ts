@@ -1,6 +1,7 @@
 import { HttpError } from '../../../http/route.ts';
 import type { RouteFactory } from '../context.ts';
 import { ClusterFeed } from './cluster-feed.ts';
+import { readHealth } from './health.ts';
 import { MetadataHistory } from './history.ts';
 import { runNodeCommand } from './node-commands.ts';
 
@@ -12,6 +13,7 @@ export const clusterRoutes: RouteFactory = (context) => {
   const feed = new ClusterFeed(context, history);
   return [
     { method: 'GET', path: '/_/cluster/live', handle: () => ({ events: feed.subscribe }) },
+    { method: 'GET', path: '/_/cluster/health', handle: async () => ({ json: await readHealth(context) }) },
     {
       method: 'GET',
       path: '/_/cluster/at',

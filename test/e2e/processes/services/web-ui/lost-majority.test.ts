@@ -6,7 +6,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { command as tool } from '../../../../../src/cli/ottla/doctor/command.ts';
 import { type RunningCluster, startCluster } from '../../../../../src/index.ts';
-import type { ClusterOverview, Diagnosis } from '../../../../../src/services/web-ui/api.ts';
+import type { ClusterHealth, ClusterOverview, Diagnosis } from '../../../../../src/services/web-ui/api.ts';
 import { EventReader } from '../../../../services/web-ui/event-reader.ts';
 import { freePort } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
@@ -25,6 +25,10 @@ const placeOf = ({ nodes }: RunningCluster, id: number): string => {
 
 async function diagnosisOf(address: string): Promise<Diagnosis> {
   return (await (await fetch(`http://${address}/_/doctor`)).json()) as Diagnosis;
+}
+
+async function healthOf(address: string): Promise<ClusterHealth> {
+  return (await (await fetch(`http://${address}/_/cluster/health`)).json()) as ClusterHealth;
 }
 
 async function viewOf(address: string): Promise<ClusterOverview> {
@@ -82,6 +86,9 @@ test('the web UI follows the quorum while one controller dies, then the majority
     /^The cluster has no active controller: only 1 of 3 controllers answers, and 2 are needed\./,
   );
   expect(lost.findings[0]?.command).toContain('ottla start --brokers 3 --data-dir ');
+
+  // No controller has fenced the second broker.
+  expect(await healthOf(address)).toEqual({ downBrokers: [first, second].sort(), hasController: false });
 
   const response = await fetch(`http://${address}/_/topics`, { method: 'POST', body: '{"name":"late"}' });
   expect([response.status, await response.json()]).toEqual([

@@ -1,7 +1,14 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { ClusterEvent, ClusterHistory, ClusterOverview, NodeSummary, ServerInfo } from '../../../api.ts';
+import type {
+  ClusterEvent,
+  ClusterHistory,
+  ClusterOverview,
+  NodeSummary,
+  PartitionCounts,
+  ServerInfo,
+} from '../../../api.ts';
 import { CopyableCommand } from '../../components/basics.tsx';
 import { Stat, Stats } from '../../components/stats.tsx';
 import { REPLICA_COLUMNS, ReplicaCells, TablePanel } from '../../components/table.tsx';
@@ -9,7 +16,7 @@ import { query, setQuery } from '../../route.ts';
 import { useEventStream, useFetch } from '../../server.ts';
 import { formatExactTime, formatTime } from '../../times.ts';
 import { Nodes, NodeUnreachableBanner } from './nodes.tsx';
-import { Replicas } from './replicas.tsx';
+import { downState, Replicas } from './replicas.tsx';
 
 const MAX_EVENTS = 500;
 
@@ -67,14 +74,22 @@ function Summary({
   readonly view: ClusterOverview;
   readonly serverInfo: ServerInfo;
 }): JSX.Element {
-  const { nodes, topicCount, partitionCount, underReplicated, offline, activeController } = view;
+  const { nodes, underReplicated, offline, activeController } = view;
   const isIsolated = nodes.some(
     ({ id, process }) => id === serverInfo.nodeId && isIsolatedFromMajority(process, nodes.length),
   );
   const role = nodes.some(({ id, isBroker }) => id === activeController && isBroker) ? 'Broker' : 'Controller';
-  const downNodes = nodes.filter(({ process }) => process !== null && process.state !== 'running');
+  const count = (name: keyof PartitionCounts): JSX.Element => {
+    const internal = view.internal?.[name] ?? 0;
+    return (
+      <>
+        {formatCount(view[name] - internal)}
+        {internal > 0 && <small class="faint"> + {formatCount(internal)} internal</small>}
+      </>
+    );
+  };
   const problems = [
-    ...downNodes.map(({ id, process }) => `node ${id} ${process?.state}`),
+    ...nodes.map((node) => (downState(node) === undefined ? '' : `node ${node.id} ${downState(node)}`)),
     isIsolated ? `node ${serverInfo.nodeId} isolated: this view is stale` : '',
     offline > 0 ? 'offline partitions' : underReplicated > 0 ? 'under-replicated' : '',
     activeController < 0 ? 'no active controller: this view may be stale' : '',
@@ -87,13 +102,13 @@ function Summary({
         </Stat>
         <Stat label="Nodes">{formatCount(nodes.length)}</Stat>
         <Stat label="Active controller">{activeController < 0 ? 'none' : `${role} ${activeController}`}</Stat>
-        <Stat label="Topics">{formatCount(topicCount)}</Stat>
-        <Stat label="Partitions">{formatCount(partitionCount)}</Stat>
+        <Stat label="Topics">{count('topicCount')}</Stat>
+        <Stat label="Partitions">{count('partitionCount')}</Stat>
         <Stat label="Under-replicated" isProblem={underReplicated > 0}>
-          {formatCount(underReplicated)}
+          {count('underReplicated')}
         </Stat>
         <Stat label="Offline" isProblem={offline > 0}>
-          {formatCount(offline)}
+          {count('offline')}
         </Stat>
       </Stats>
     </section>

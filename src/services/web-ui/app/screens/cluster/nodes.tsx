@@ -8,6 +8,7 @@ import { useAction } from '../../components/hooks.ts';
 import { TableHead } from '../../components/table.tsx';
 import { request } from '../../server.ts';
 import { disabledReason, quorumLossWarning } from './majority.ts';
+import { userReplicaCount } from './replicas.tsx';
 
 /** `cut` isolates a node with a network partition; `process.cutOffFrom` then lists the unreachable peers. */
 type NodeAction = NodeCommand['action'];
@@ -95,9 +96,13 @@ export function Nodes(props: {
                 {node.rack !== null && `, ${node.rack}`}
               </td>
               <td class={stateOf(node) === 'running' ? '' : 'problem'}>{stateOf(node)}</td>
-              <td class="number">{node.isBroker ? formatCount(node.partitionsLed) : ''}</td>
-              <td class="number wide">{node.isBroker ? formatCount(node.partitionsFollowed) : ''}</td>
-              <td class="number wide">{node.isBroker ? formatCount(node.partitionsOutOfSync) : ''}</td>
+              <td class="number">{node.isBroker ? formatCount(userReplicaCount(node, 'partitionsLed')) : ''}</td>
+              <td class="number wide">
+                {node.isBroker ? formatCount(userReplicaCount(node, 'partitionsFollowed')) : ''}
+              </td>
+              <td class="number wide">
+                {node.isBroker ? formatCount(userReplicaCount(node, 'partitionsOutOfSync')) : ''}
+              </td>
             </tr>
             {hasActions && (
               <tr>

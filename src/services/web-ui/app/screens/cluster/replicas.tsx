@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { getOrInsert } from '../../../../../common/base/get-or-insert.ts';
+import { isInternalTopic } from '../../../../../common/base/internal-topics.ts';
 import { formatCount, pluralize } from '../../../../../common/base/text/counts.ts';
-import type { ClusterOverview } from '../../../api.ts';
+import type { ClusterOverview, NodeSummary, ReplicaCounts } from '../../../api.ts';
 import { pathTo } from '../../route.ts';
 import './replicas.css';
 
@@ -12,6 +13,16 @@ type Partition = ClusterOverview['partitions'][number];
 const MAX_PARTITIONS_PER_TOPIC = 32;
 
 const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
+
+/** A node's replicas, without those of internal topics. */
+export const userReplicaCount = (node: NodeSummary, name: keyof ReplicaCounts): number =>
+  node[name] - (node.internal?.[name] ?? 0);
+
+/** The reason why a node is down; undefined when it is not. */
+export function downState({ state, process }: NodeSummary): string | undefined {
+  if (process !== null && process.state !== 'running') return process.state;
+  return state === 'fenced' ? state : undefined;
+}
 
 /** The partitions whose leader has changed since they were first rendered. */
 function useLeaderChanges(partitions: readonly Partition[]): ReadonlySet<Partition> {
@@ -26,15 +37,13 @@ export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Elem
   const moved = useLeaderChanges(view.partitions);
   const topics = new Map<string, Partition[]>();
   for (const entry of view.partitions)
-    if (!entry.topic.startsWith('__')) getOrInsert(topics, entry.topic, () => []).push(entry);
+    if (!isInternalTopic(entry.topic)) getOrInsert(topics, entry.topic, () => []).push(entry);
   const names = [...topics.keys()].sort();
   const shownCount = [...topics.values()].reduce(
     (sum, { length }) => sum + Math.min(length, MAX_PARTITIONS_PER_TOPIC),
     0,
   );
-  const isTruncated =
-    view.partitions.length < view.partitionCount ||
-    [...topics.values()].some(({ length }) => length > MAX_PARTITIONS_PER_TOPIC);
+  const hiddenCount = view.partitionCount - (view.internal?.partitionCount ?? 0) - shownCount;
   const chip = (entry: Partition, id: number): JSX.Element => {
     const role = entry.leader === id ? 'leader' : entry.isr.includes(id) ? 'follower' : 'out of sync';
     const isNew = role === 'leader' && moved.has(entry);
@@ -57,17 +66,19 @@ export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Elem
       >
         {view.nodes
           .filter(({ isBroker }) => isBroker)
-          .map(({ id, state, process, partitionsLed, partitionsFollowed, partitionsOutOfSync }) => {
-            const problem =
-              process !== null && process.state !== 'running' ? process.state : state === 'fenced' ? state : '';
+          .map((node) => {
+            const { id } = node;
+            const problem = downState(node);
+            const outOfSync = userReplicaCount(node, 'partitionsOutOfSync');
             return (
-              <section key={id} class={problem === '' ? 'broker' : 'broker down'} aria-label={`Broker ${id}`}>
+              <section key={id} class={problem === undefined ? 'broker' : 'broker down'} aria-label={`Broker ${id}`}>
                 <h2>
                   Broker {id} <span class="problem">{problem}</span>
                 </h2>
                 <p class="faint">
-                  {pluralize(partitionsLed, 'leader')}, {pluralize(partitionsFollowed, 'follower')}
-                  {partitionsOutOfSync > 0 && ` (${formatCount(partitionsOutOfSync)} out of sync)`}
+                  {pluralize(userReplicaCount(node, 'partitionsLed'), 'leader')},{' '}
+                  {pluralize(userReplicaCount(node, 'partitionsFollowed'), 'follower')}
+                  {outOfSync > 0 && ` (${formatCount(outOfSync)} out of sync)`}
                 </p>
                 {names.map((topic, index) => {
                   const all = topics.get(topic) ?? [];
@@ -89,7 +100,7 @@ export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Elem
             );
           })}
       </div>
-      {view.partitionCount === 0 ? (
+      {shownCount + hiddenCount === 0 ? (
         <p class="faint">No partitions yet.</p>
       ) : (
         <p class="chips faint">
@@ -97,8 +108,7 @@ export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Elem
           <span class="replica leader moved">new leader</span>
           <span class="replica follower">follower</span>
           <span class="replica out-of-sync">out of sync</span>
-          {shownCount < view.partitionCount &&
-            `Not shown: ${pluralize(view.partitionCount - shownCount, 'partition')}${isTruncated ? '' : ' of internal topics'}.`}
+          {hiddenCount > 0 && `Not shown: ${pluralize(hiddenCount, 'partition')}.`}
         </p>
       )}
     </section>
