@@ -1,4 +1,5 @@
 /** Builds the charts from the brokers' metrics histories. A step is one sampling interval of STEP_MS. */
+import { brokersText } from '../../../admin/inspect/problems/cluster-health.ts';
 import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { STEP_COUNT, STEP_MS, stepOf } from '../../../common/base/metric-history.ts';
 import { pluralize } from '../../../common/base/text/counts.ts';
@@ -16,6 +17,8 @@ import { ESTIMATE_NOTE, SampledCharts } from './sampled.ts';
 
 /** The limit of topics and of groups in one query. */
 const MAX_NAMES = 100;
+
+const DERIVED_NOTE = 'Records in are derived from offsets.';
 
 const emptyChart = (note: string): ChartData => ({ timesMs: [], values: {}, marks: [], notes: [note] });
 const valueAt = ({ past, present: current }: TimeSeries, index: number): number => past[index] ?? current;
@@ -89,9 +92,7 @@ function missingRebalanceNotes(broker: BrokerView, histories: readonly BrokerHis
   const ids = [...broker.metadata.brokers.keys()].filter(
     (id) => !histories.some(({ nodeId, startMs }) => nodeId === id && startMs <= sinceMs),
   );
-  return ids.length === 0
-    ? []
-    : [`Rebalances that broker ${ids.join(' or ')} coordinated before it stopped may have no marker.`];
+  return ids.length === 0 ? [] : [`Rebalances on ${brokersText(ids)} may be missing.`];
 }
 
 /** Returns a predicate that tells whether a broker led a partition of the topic during a step. */
@@ -146,10 +147,7 @@ async function topicCharts(
     values: { recordsIn, bytesIn: column(1), recordsOut: column(2), bytesOut: column(3) },
     marks: markersOf(histories, query),
     notes: [
-      ...[...missing].map(
-        (id) =>
-          `Metrics of broker ${id} are missing: it is unreachable or has restarted. Records in are derived from the offsets of other replicas.`,
-      ),
+      ...(missing.size > 0 ? [`Metrics of ${brokersText([...missing])} are missing. ${DERIVED_NOTE}`] : []),
       ...(groupIds.length > 0 ? missingRebalanceNotes(broker, histories, steps) : []),
     ],
   };

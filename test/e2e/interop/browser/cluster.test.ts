@@ -93,6 +93,8 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await press(page, `Kill node ${victim}`);
       await page.getByText(new RegExp(`broker \\d leads orders-0 \\(before: broker ${victim}\\)`)).waitFor();
       await untilSummary(page, /Under-replicated 1 ?Offline 0/);
+      const badge = page.getByRole('banner').getByRole('link', { name: `Broker ${victim} down` });
+      expect(await badge.getAttribute('href')).toBe('/cluster');
       const successor = await leader(page);
       expect(successor).not.toBe(String(victim));
       await replica(successor, 'new leader');
@@ -106,6 +108,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await page.getByText(`broker ${successor} leads 1 partition of orders (before: broker ${victim})`).waitFor();
       await page.getByText(`Metrics of broker ${victim} are missing`).waitFor();
       await untilOrdersAreDrawn(url);
+      await badge.waitFor();
       await page.goBack();
 
       await page.getByRole('link', { name: 'topic orders was created' }).click();
@@ -117,6 +120,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
       await press(page, `Start node ${victim}`);
       await untilSummary(page, /^Status healthy/);
+      await badge.waitFor({ state: 'detached' });
       // The restarted broker has not seen the failover, and has lost its counts.
       await untilOrdersAreDrawn(urlOf(victim));
       await expect
@@ -138,10 +142,10 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       let notes = '';
       for (const id of [1, 2]) {
         const page = await openPage(browser, `${urlOf(id)}/groups/audit`);
-        notes += await page.getByText(`This is broker ${id}.`).textContent();
+        notes += await page.getByRole('region', { name: 'Partitions' }).textContent();
         await page.close();
       }
-      expect(notes).toMatch(/leader knows its last fetch.*coordinator, broker \d, knows the last commits/);
+      expect(notes).toMatch(/leader knows its last fetch.*Only broker \d knows the last commits/);
     }, 120_000);
 
     test('the node that serves the web UI names those of the others before it is killed, and after', async () => {

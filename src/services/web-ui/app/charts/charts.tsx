@@ -63,8 +63,10 @@ export function ChartsPanel(props: {
   readonly path: string;
   /** The lag that the rest of the screen shows. The chart ends with it. */
   readonly currentLag?: number | null;
+  /** Hides the notes about missing history. */
+  readonly hidesNotes?: boolean;
 }): JSX.Element {
-  const { path, currentLag = null } = props;
+  const { path, currentLag = null, hidesNotes = false } = props;
   // `useFetch` keeps the first `load` closure for each path, so this variable survives re-renders.
   let accumulated: ChartData | undefined;
   const load = async (): Promise<ChartData> => {
@@ -83,6 +85,11 @@ export function ChartsPanel(props: {
     const { length } = markers.filter((marker) => marker.kind === kind);
     return length === 0 ? [] : pluralize(length, kind);
   });
+  const isEmpty = charts?.timesMs.length === 0;
+  const footer = [
+    ...(markers.length > 0 ? [`Markers: ${markerCounts.join(', ')}.`] : []),
+    ...(isEmpty || hidesNotes ? [] : (charts?.notes ?? [])),
+  ];
   return (
     <section class="panel charts" aria-label={title}>
       <h2>{title}</h2>
@@ -92,14 +99,11 @@ export function ChartsPanel(props: {
             .filter(({ lines }) => lines.length > 0)
             .map((kind) => <Chart key={kind.title} kind={kind} charts={charts} />)}
       </div>
-      {[...(charts?.notes ?? []), ...(errorMessage === undefined ? [] : [errorMessage])].map((note) => (
-        <p key={note} class="faint">
-          {note}
-        </p>
-      ))}
-      {markers.length > 0 && (
+      {isEmpty && <p class="faint">{charts.notes.join(' ')}</p>}
+      {errorMessage !== undefined && <p class="faint">{errorMessage}</p>}
+      {footer.length > 0 && (
         <details>
-          <summary>Markers: {markerCounts.join(', ')}</summary>
+          <summary>{footer.join(' ')}</summary>
           <ul class="events">
             {markers
               .slice(-MAX_LISTED_MARKERS)
@@ -257,17 +261,21 @@ function isolatedPoints({ data }: uPlot, seriesIndex: number): number[] {
   );
 }
 
-/** Returns a function that draws a label at the first candidate position where it overlaps no earlier label. */
-function createLabelPlacer({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: number) => number)[]) => void {
+/** Returns a function that draws a label at the first candidate position where it overlaps no earlier label, nor the y axis. */
+function createLabelPlacer(
+  { ctx, bbox }: uPlot,
+  y: number,
+): (text: string, ...lefts: ((width: number) => number)[]) => void {
   const occupied: (readonly [number, number])[] = [];
+  const gap = 12 * uPlot.pxRatio;
   ctx.textAlign = 'left';
   return (text, ...lefts) => {
-    const { width } = ctx.measureText(`${text} `);
+    const { width } = ctx.measureText(text);
     const left = lefts
-      .map((leftOf) => Math.min(leftOf(width), ctx.canvas.width - width))
+      .map((leftOf) => Math.max(bbox.left, Math.min(leftOf(width), ctx.canvas.width - width)))
       .find((x) => occupied.every(([from, to]) => x >= to || x + width <= from));
     if (left === undefined) return;
-    occupied.push([left, left + width]);
+    occupied.push([left - gap, left + width + gap]);
     ctx.fillText(text, left, y);
   };
 }
@@ -315,6 +323,11 @@ function drawSpikes(chart: uPlot, format: ChartKind['format']): void {
   }
 }
 
+/** The width for the longest label. uPlot first asks without labels. */
+function yAxisWidth(_: uPlot, labels: readonly string[] | null): number {
+  return 8 * Math.max(4, ...(labels ?? []).map(({ length }) => length)) + 8;
+}
+
 function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: () => ChartData): uPlot.Options {
   // A canvas cannot use CSS variables, so the colours are read from the element's computed style.
   const colour = (name: 'color' | 'outlineColor' | 'borderTopColor') => (): string => getComputedStyle(element)[name];
@@ -347,8 +360,8 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
       y: { range: ({ data: [, ...values] }) => [0, Math.max(4, yAxisMax(values) * 1.25)] },
     },
     axes: [
-      { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => timeOfDay(new Date(ms))) },
-      { ...axis, size: 72, values: (_, ticks) => ticks.map((value) => format(value)) },
+      { ...axis, size: 28, gap: 10, space: 70, values: (_, ticks) => ticks.map((ms) => timeOfDay(new Date(ms))) },
+      { ...axis, size: yAxisWidth, values: (_, ticks) => ticks.map((value) => format(value)) },
     ],
     series: [
       {},

@@ -47,7 +47,7 @@ export function LogBars(props: {
   const isDense = partitions.length > 6;
   const maxOffsetSpan = partitions.reduce((max, log) => Math.max(max, log.endOffset - log.startOffset), 1);
   return (
-    <section class="panel" aria-label={title}>
+    <section class="panel last" aria-label={title}>
       <div class="tools">
         <h2>{title}</h2>
         <span role="status" class="problem">

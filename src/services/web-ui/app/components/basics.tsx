@@ -194,7 +194,14 @@ export function BrokerLink({ nodeId }: { readonly nodeId: number }): JSX.Element
  * The findings of the doctor (ottla's diagnostic checks), each with its message (`sentence`), evidence, resource links
  * and suggested command.
  */
-export function Findings({ findings }: { readonly findings: readonly Finding[] }): JSX.Element {
+export function Findings({
+  findings,
+  hiddenCommand,
+}: {
+  readonly findings: readonly Finding[];
+  /** A command whose output the screen already shows. */
+  readonly hiddenCommand?: string;
+}): JSX.Element {
   return (
     <ul class="findings">
       {findings.map((finding) => (
@@ -202,7 +209,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
           <p>{finding.sentence}</p>
           {finding.evidence.length > 0 && <p class="faint">{finding.evidence.join(' · ')}</p>}
           <ResourceLinks about={finding.about} />
-          {finding.command !== null && (
+          {finding.command !== null && finding.command !== hiddenCommand && (
             <>
               <p class="faint">{finding.commandPurpose}:</p>
               <CopyableCommand text={finding.command} />

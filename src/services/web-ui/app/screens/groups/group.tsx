@@ -28,7 +28,7 @@ import {
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { useDialog } from '../../components/hooks.ts';
 import { Stat, Stats } from '../../components/stats.tsx';
-import { TablePanel } from '../../components/table.tsx';
+import { TablePanel, useShowAll } from '../../components/table.tsx';
 import { navigate, pathTo } from '../../route.ts';
 import { deniedReason, readOnlyReason, request, useEventStream } from '../../server.ts';
 import { ForceButtons } from './force-buttons.tsx';
@@ -91,7 +91,6 @@ export function Group({
       />
     );
   }
-  const findings = detail?.findings ?? [];
   const hasRemoteCoordinator =
     detail != null && serverInfo.isEmbedded && !detail.hasTimeline && detail.coordinator >= 0;
   return (
@@ -104,40 +103,7 @@ export function Group({
         {detail != null && <Actions group={detail} />}
       </div>
       {detail === null && <p class="panel">This group was deleted.</p>}
-      {detail != null && (
-        <section class="panel summary" aria-label="Summary">
-          <GroupStats group={detail} />
-          {detail.notReadyReason !== null && findings.length === 0 && <p class="problem">{detail.notReadyReason}</p>}
-          {detail.verdict?.kind === 'unknown' && findings.length === 0 && (
-            <p class="faint">{detail.verdict.sentence}</p>
-          )}
-          {findings.length > 0 && <Findings findings={findings} />}
-          {isShareOrStreams(detail) && detail.memberCount === null && <DescribeCommandHint group={detail} />}
-        </section>
-      )}
-      {detail != null && <ChartsPanel path={`/_/curves${pathTo('groups', groupId)}`} currentLag={detail.lag} />}
-      {detail?.logs.map(({ topic, ...positions }) => (
-        <LogBars
-          key={topic}
-          topic={topic}
-          groupIds={[groupId]}
-          positions={positions}
-          title={`Offsets and lag: ${topic}`}
-        />
-      ))}
-      {detail != null && detail.topics.length > detail.logs.length && (
-        <p class="panel">
-          Other topics: <Links screen="topics" names={detail.topics.slice(detail.logs.length)} />
-        </p>
-      )}
-      {detail != null &&
-        detail.partitions.length > 0 &&
-        (detail.type === 'Share' ? (
-          <SharePartitions group={detail} />
-        ) : (
-          <Partitions group={detail} nodeId={serverInfo.nodeId} />
-        ))}
-      {detail != null && detail.members.length > 0 && <Members group={detail} isEmbedded={serverInfo.isEmbedded} />}
+      {detail != null && <Overview group={detail} serverInfo={serverInfo} />}
       {serverInfo.isEmbedded && (detail?.hasTimeline ?? true) && <Timeline events={events.value} />}
       {hasRemoteCoordinator && (
         <p class="faint">
@@ -148,12 +114,63 @@ export function Group({
   );
 }
 
-/** Suggests the CLI command that describes a share or streams group. */
-function DescribeCommandHint({ group }: { readonly group: GroupDetail }): JSX.Element {
+/** Only the first finding is shown at first, so that the offsets and the members are visible without scrolling. */
+function Overview({
+  group,
+  serverInfo,
+}: {
+  readonly group: GroupDetail;
+  readonly serverInfo: ServerInfo;
+}): JSX.Element {
+  const { groupId, notReadyReason, verdict: status, describeCommand, logs, topics } = group;
+  const findings = group.findings
+    // This finding repeats a part of the status.
+    .filter(({ rule }) => rule !== 'member-does-not-fetch')
+    .sort((a, b) => Number(b.severity === 'problem') - Number(a.severity === 'problem'));
+  const { visibleItems, showAllButton } = useShowAll(findings, 1, 'findings');
+  const isHealthy = findings.length === 0 && status?.kind !== 'unknown' && !statusOf(group).isProblem;
   return (
     <>
-      <p>The group could not be described. This command shows the error:</p>
-      <CopyableCommand text={group.describeCommand} />
+      <section class="panel summary" aria-label="Summary">
+        <GroupStats group={group} />
+        {notReadyReason !== null && findings.length === 0 && <p class="problem">{notReadyReason}</p>}
+        {status?.kind === 'unknown' && findings.length === 0 && <p class="faint">{status.sentence}</p>}
+        {findings.length > 0 && <Findings findings={visibleItems} hiddenCommand={describeCommand} />}
+        {showAllButton}
+        {isShareOrStreams(group) && group.memberCount === null && (
+          <>
+            <p>The group could not be described. This command shows the error:</p>
+            <CopyableCommand text={describeCommand} />
+          </>
+        )}
+      </section>
+      <div class="sides">
+        <div>
+          {group.type === 'Share' ? (
+            <SharePartitions group={group} />
+          ) : (
+            <Partitions group={group} nodeId={serverInfo.nodeId} />
+          )}
+          {logs.map(({ topic, ...positions }) => (
+            <LogBars
+              key={topic}
+              topic={topic}
+              groupIds={[groupId]}
+              positions={positions}
+              title={`Offsets and lag: ${topic}`}
+            />
+          ))}
+          {topics.length > logs.length && (
+            <p class="panel last">
+              Other topics: <Links screen="topics" names={topics.slice(logs.length)} />
+            </p>
+          )}
+        </div>
+        <div>
+          {group.members.length > 0 && <Members group={group} isEmbedded={serverInfo.isEmbedded} />}
+          <ChartsPanel path={`/_/curves${pathTo('groups', groupId)}`} currentLag={group.lag} hidesNotes={isHealthy} />
+        </div>
+      </div>
     </>
   );
 }
@@ -248,13 +265,14 @@ function Partitions({ group, nodeId }: { readonly group: GroupDetail; readonly n
         />
       )}
     >
+      {partitions.length === 0 && <p class="faint">No assigned partitions or committed offsets.</p>}
       {nodeId !== null && (isCoordinatorRemote || hasRemoteLeaders) && (
         <p class="faint wide">
-          This is broker {nodeId}.{hasRemoteLeaders && " Only a partition's leader knows its last fetch."}
+          {hasRemoteLeaders && "Only a partition's leader knows its last fetch."}
           {isCoordinatorRemote && (
             <>
               {' '}
-              Only the coordinator, <BrokerLink nodeId={group.coordinator} />, knows the last commits.
+              Only <BrokerLink nodeId={group.coordinator} /> knows the last commits.
             </>
           )}
         </p>
