@@ -48,6 +48,8 @@ export interface FlowEdge {
   readonly stuck: string | null;
   /** The status of its group, unless that concerns only the group's other topics. */
   readonly verdict?: Pick<GroupStatus, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
+  /** The partitions of each member of its group. Set only for a topic with a few partitions. */
+  readonly assignments?: readonly (readonly number[])[] | undefined;
   /** Set for a producer whose open transaction blocks a read_committed group. */
   readonly holdsReaders?: true | undefined;
   /** The ids of the faults that can hit its requests. */

@@ -105,6 +105,7 @@ function edgesOf(application: Application, groups: readonly MonitoredGroup[]): E
         ...groupRate(group, read, fetches),
         lag: read.lag ?? fetches?.lag ?? null,
         isLagEstimate: (read.lag === null ? fetches : read)?.isLagEstimate || undefined,
+        assignments: read.assignments,
         ...edgeStatusOf(group, topic),
       });
     }

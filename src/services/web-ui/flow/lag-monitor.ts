@@ -4,7 +4,7 @@ import type { GroupInfo, GroupPartitionInfo } from '../../../admin/inspect/group
 import { RecordCounter } from '../../../admin/inspect/record-counter.ts';
 import type { GroupStatus } from '../../../admin/inspect/status/types.ts';
 import { mapInSlices } from '../../../common/base/async/steps.ts';
-import { getOrInsert } from '../../../common/base/get-or-insert.ts';
+import { getOrInsert, groupBy } from '../../../common/base/get-or-insert.ts';
 import type { TopicSummary } from '../api.ts';
 import type { MemberInfo } from '../clients/applications.ts';
 import type { WebUiContext } from '../context.ts';
@@ -13,10 +13,13 @@ import { readGroups } from '../groups/group-summary.ts';
 import { RateTracker } from '../rates.ts';
 import { recordCounterOf } from '../record-counts.ts';
 import { readTopicStates, summarizeTopic } from '../topics/topic-state.ts';
+import type { FlowEdge } from './api.ts';
 
 const RATE_WINDOW_MS = 5000;
 /** The rate of a group is averaged over its commits in this window. */
 const COMMIT_WINDOW_MS = 10_000;
+/** The label of an arrow has space for this many partitions. */
+const MAX_LABELLED_PARTITIONS = 6;
 
 export interface GroupTopicProgress {
   readonly topic: string;
@@ -27,6 +30,7 @@ export interface GroupTopicProgress {
   readonly recordsPerSecond: number | null;
   /** False while there is no rate, and the group was watched too briefly to have committed twice. */
   readonly isRateKnown: boolean;
+  readonly assignments?: FlowEdge['assignments'];
 }
 
 export interface MonitoredGroup {
@@ -98,6 +102,15 @@ export class CommitRateTracker {
   }
 }
 
+/** The partitions of each member; undefined unless there are a few. */
+function assignmentsOf(partitions: readonly GroupPartitionInfo[]): FlowEdge['assignments'] {
+  const assigned = partitions.filter(({ member }) => member !== undefined);
+  if (assigned.length < 2 || assigned.length > MAX_LABELLED_PARTITIONS) return undefined;
+  assigned.sort((a, b) => a.partition - b.partition);
+  const byMember = groupBy(assigned, ({ member }) => member?.memberId);
+  return Array.from(byMember.values(), (own) => own.map(({ partition }) => partition));
+}
+
 /** Reads topics and groups, and derives rates from the previous samples. */
 export class LagMonitor {
   readonly #context: WebUiContext;
@@ -142,7 +155,9 @@ export class LagMonitor {
         key,
         () => this.#progress.get(key) ?? new CommitRateTracker(recordCounterOf(this.#context)),
       );
-      return tracker.sample(topic, partitions, nowMs);
+      // The members of a share group do not own partitions.
+      const assignments = groupType === 'share' ? undefined : assignmentsOf(partitions);
+      return { ...tracker.sample(topic, partitions, nowMs), assignments };
     });
     return {
       groupId,

@@ -95,7 +95,7 @@ function summarize(internalEdge: Partial<FlowEdge>, changes: Partial<FlowEvent> 
 }
 
 test('the summary counts what the graph shows', () => {
-  expect(summarize({})).toEqual({ summary: '2 applications, 1 topic, no consumer problems', topics: ['orders'] });
+  expect(summarize({})).toEqual({ summary: '2 applications, 1 topic', topics: ['orders'] });
   expect(summarize({}, {}, 'nothing').summary).toMatch(/^0 applications, 0 topics/);
 });
 

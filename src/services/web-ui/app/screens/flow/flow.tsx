@@ -2,6 +2,7 @@ import './flow.css';
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { STATUS_RULE_NAMES } from '../../../../../admin/inspect/status/kinds.ts';
 import { formatCount, plural, pluralize } from '../../../../../common/base/text/counts.ts';
 import type { ServerInfo } from '../../../api.ts';
 import type { FlowEvent, FlowTopic } from '../../../flow/api.ts';
@@ -10,7 +11,7 @@ import { Filter, filterText, Switch } from '../../components/query-controls.tsx'
 import { useShowAll } from '../../components/table.tsx';
 import { moveFocus, useKeys } from '../../keys.ts';
 import { pathTo, query, setQuery } from '../../route.ts';
-import { useLatestEvent } from '../../server.ts';
+import { findings, useLatestEvent } from '../../server.ts';
 import { EdgeTable } from './edge-table.tsx';
 import {
   buildFlowGraph,
@@ -119,6 +120,13 @@ function Status({
     .sort((a, b) => stoppedRank(a) - stoppedRank(b) || a.recordsPerSecond - b.recordsPerSecond);
   const slow = [...new Map(flow.edges.filter(isSlow).map((edge) => [edge.group, edge])).values()];
   const offline = flow.topics.filter((topic) => topic.offline > 0);
+  // The edges have a more recent status than the doctor. It adds the other findings, such as lost records.
+  const unnamed = new Set(flow.edges.map(({ group }) => group));
+  for (const { group } of [...stuck, ...slow]) unnamed.delete(group);
+  const [finding, ...otherFindings] = findings.value.filter(
+    ({ rule, severity, about: { group } }) =>
+      severity !== 'note' && !STATUS_RULE_NAMES.has(rule) && group !== undefined && unnamed.has(group),
+  );
   const [first] = stuck;
   const stuckCount = new Set(stuck.map(({ group, application }) => group ?? application)).size;
   const name = flow.applications.find(({ id }) => id === first?.application)?.name ?? '';
@@ -144,6 +152,15 @@ function Status({
         <a class="problem" href={slow.length > 1 ? '/flow?table=1' : pathTo('groups', slow[0].group)}>
           {slow[0].group}: {slow[0].verdict?.label}
           {slow.length > 1 && `, and ${formatCount(slow.length - 1)} more`}
+        </a>
+      )}
+      {finding?.about.group !== undefined && (
+        <a
+          class="problem flow-finding"
+          href={otherFindings.length > 0 ? '/doctor' : pathTo('groups', finding.about.group)}
+        >
+          {otherFindings.length > 0 && <strong>{pluralize(otherFindings.length + 1, 'finding')}: </strong>}
+          {finding.sentence}
         </a>
       )}
       {offline.length > 0 && (
@@ -204,6 +221,11 @@ function SubgraphList({ subgraphs }: { readonly subgraphs: readonly Subgraph[] }
       {showAllButton}
       <p class="flow-legend faint" aria-hidden="true">
         <span class="application" /> application <span class="topic" /> topic
+        {subgraphs.some(({ arrows }) => arrows.some(({ edges }) => edges.length === 1 && edges[0]?.assignments)) && (
+          <>
+            <span class="assignment">0 1</span> partitions of one member
+          </>
+        )}
       </p>
     </section>
   );

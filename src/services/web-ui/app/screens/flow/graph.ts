@@ -46,12 +46,12 @@ export interface FlowGraph {
 export const isSlow = ({ verdict: status }: FlowEdge): boolean => status?.kind === 'falling-behind';
 export const isUnhealthy = (edge: FlowEdge): boolean => edge.stuck !== null || isSlow(edge) || edge.faults.length > 0;
 
-/** The counts of what a graph shows, such as `2 applications, 3 topics, no consumer problems`; undefined when the flow has a problem. */
+/** The counts of what a graph shows, such as `2 applications, 3 topics`; undefined when the flow has a problem. */
 export function healthySummaryOf({ edges, topics, faults }: FlowEvent, { subgraphs }: FlowGraph): string | undefined {
   if (edges.some(isUnhealthy) || topics.some(({ offline }) => offline > 0) || faults.length > 0) return undefined;
   const boxes = subgraphs.flatMap((subgraph) => subgraph.boxes);
   const countOf = (kind: 'applications' | 'topics'): number => boxes.reduce((sum, box) => sum + box[kind].length, 0);
-  return `${pluralize(countOf('applications'), 'application')}, ${pluralize(countOf('topics'), 'topic')}, no consumer problems`;
+  return `${pluralize(countOf('applications'), 'application')}, ${pluralize(countOf('topics'), 'topic')}`;
 }
 
 /** Counts stuck edges as the doctor counts findings, by severity and each group once: `1 problem, 2 warnings`. */

@@ -11,9 +11,9 @@ const BOX_HEIGHT = 46;
 const MIN_BOX_WIDTH = 112;
 const MAX_BOX_WIDTH = 260;
 const TITLE_FONT = '600 14px system-ui, sans-serif';
-const LABEL = { width: 70, height: 32, labelpos: 'c' } as const;
+const LABEL = { width: 100, height: 48, labelpos: 'c' } as const;
 /** The space before and after a label. A long chain tries TIGHT_GAP before it switches to a vertical layout. */
-const GAP = 44;
+const GAP = 32;
 const TIGHT_GAP = 20;
 /** A graph that would have to shrink more is laid out vertically, or scrolls. */
 const MIN_SCALE = 0.8;

@@ -134,7 +134,9 @@ function Label(props: {
   const action = arrow.edges[0]?.kind === 'write' ? `${from} produces to ${target}` : `${target} consumes ${from}`;
   const lagCount = arrow.edges.filter(({ lag }) => lag !== null).length;
   const sum = lagCount > 1 ? ` (the sum of ${formatCount(lagCount)} lags)` : '';
-  const description = `${action}: ${lines.join(', ')}${sum}${reason ? `; ${reason}` : ''}`;
+  const assignments = (arrow.edges.length === 1 ? (arrow.edges[0]?.assignments ?? []) : []).map((own) => own.join(' '));
+  const split = assignments.length === 0 ? '' : `, ${assignments.join(' | ')} (partitions by member)`;
+  const description = `${action}: ${lines.join(', ')}${split}${sum}${reason ? `; ${reason}` : ''}`;
   return (
     <a
       class={`flow-label ${styleOf(arrow)}`}
@@ -146,6 +148,15 @@ function Label(props: {
       {lines.map((line) => (
         <span key={line}>{line} </span>
       ))}
+      {assignments.length > 0 && (
+        <span class="assignments">
+          {assignments.map((text) => (
+            <span key={text} class="assignment">
+              {text}{' '}
+            </span>
+          ))}
+        </span>
+      )}
     </a>
   );
 }
