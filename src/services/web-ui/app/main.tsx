@@ -14,8 +14,8 @@ import { readView } from './screens/records/view.ts';
 import { SCREENS, screenPath } from './screens.ts';
 import {
   closePrefetchedStream,
+  diagnosis,
   faults,
-  findings,
   otherWebUis,
   readOnlyReason,
   request,
@@ -36,8 +36,7 @@ function useProblemCount(): number {
   useEffect(() => {
     const poll = async (): Promise<void> => {
       if (document.hidden) return;
-      const diagnosis = await request<Diagnosis>('GET', '/_/doctor?display').catch(() => undefined);
-      if (diagnosis !== undefined) findings.value = diagnosis.findings;
+      diagnosis.value = await request<Diagnosis>('GET', '/_/doctor?display').catch(() => diagnosis.value);
     };
     // Delayed, so that the initial screen loads first.
     const first = setTimeout(poll, 1500);
@@ -47,7 +46,7 @@ function useProblemCount(): number {
       clearInterval(timer);
     };
   }, []);
-  return findings.value.filter(({ severity }) => severity === 'problem').length;
+  return diagnosis.value.findings.filter(({ severity }) => severity === 'problem').length;
 }
 
 function healthProblem({ downBrokers: ids, hasController }: ClusterHealth): string | undefined {

@@ -11,8 +11,8 @@ const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
 
 /** The fault injection rules; undefined at first. Every event stream sends them. */
 export const faults = signal<readonly FaultState[] | undefined>(undefined);
-/** The doctor's findings, which the header polls. */
-export const findings = signal<Diagnosis['findings']>([]);
+/** The doctor's last diagnosis, which the header polls. */
+export const diagnosis = signal<Diagnosis>({ findings: [], checked: [] });
 export const openStreamPaths = signal<readonly string[]>([]);
 
 /** The web UIs of the other brokers, offered when this broker is unreachable. */

@@ -2,7 +2,6 @@ import './flow.css';
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { STATUS_RULE_NAMES } from '../../../../../admin/inspect/status/kinds.ts';
 import { formatCount, plural, pluralize } from '../../../../../common/base/text/counts.ts';
 import type { ServerInfo } from '../../../api.ts';
 import type { FlowEvent, FlowTopic } from '../../../flow/api.ts';
@@ -11,7 +10,7 @@ import { Filter, filterText, Switch } from '../../components/query-controls.tsx'
 import { useShowAll } from '../../components/table.tsx';
 import { moveFocus, useKeys } from '../../keys.ts';
 import { pathTo, query, setQuery } from '../../route.ts';
-import { findings, useLatestEvent } from '../../server.ts';
+import { diagnosis, useLatestEvent } from '../../server.ts';
 import { EdgeTable } from './edge-table.tsx';
 import {
   buildFlowGraph,
@@ -123,9 +122,11 @@ function Status({
   // The edges have a more recent status than the doctor. It adds the other findings, such as lost records.
   const unnamed = new Set(flow.edges.map(({ group }) => group));
   for (const { group } of [...stuck, ...slow]) unnamed.delete(group);
-  const [finding, ...otherFindings] = findings.value.filter(
+  const { findings, verdicts: statuses = [] } = diagnosis.value;
+  const statusRules = new Set<string | null>(statuses.map(({ rule }) => rule));
+  const [finding, ...otherFindings] = findings.filter(
     ({ rule, severity, about: { group } }) =>
-      severity !== 'note' && !STATUS_RULE_NAMES.has(rule) && group !== undefined && unnamed.has(group),
+      severity !== 'note' && !statusRules.has(rule) && group !== undefined && unnamed.has(group),
   );
   const [first] = stuck;
   const stuckCount = new Set(stuck.map(({ group, application }) => group ?? application)).size;
@@ -222,9 +223,9 @@ function SubgraphList({ subgraphs }: { readonly subgraphs: readonly Subgraph[] }
       <p class="flow-legend faint" aria-hidden="true">
         <span class="application" /> application <span class="topic" /> topic
         {subgraphs.some(({ arrows }) => arrows.some(({ edges }) => edges.length === 1 && edges[0]?.assignments)) && (
-          <>
+          <span>
             <span class="assignment">0 1</span> partitions of one member
-          </>
+          </span>
         )}
       </p>
     </section>
