@@ -11,7 +11,7 @@ import { code, prose, table } from './markdown.ts';
 const CAUSES: Readonly<Record<string, string>> = {
   INVALID_REQUEST: 'A field or argument is wrong, missing, unknown or ambiguous.',
   INVALID_RECORD: 'A record is invalid.',
-  INVALID_CONFIG: "An option or config is invalid, or the topic's configs rule the action out.",
+  INVALID_CONFIG: "An option or config is invalid, or the topic's configs forbid the action.",
   INVALID_PARTITIONS: 'The number of partitions is invalid.',
   INVALID_REPLICATION_FACTOR: 'The replication factor is invalid, or there are too few brokers.',
   INVALID_TOPIC_EXCEPTION: 'The topic name is invalid.',
@@ -22,7 +22,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   RESOURCE_NOT_FOUND: 'The fault or snapshot does not exist.',
   REQUEST_TIMED_OUT: 'A wait has reached `timeoutMs`, or the cluster was too slow. The message names the cause.',
   TOPIC_ALREADY_EXISTS: 'The topic exists with other settings.',
-  NON_EMPTY_GROUP: 'A seeded group has active members.',
+  NON_EMPTY_GROUP: 'A seed sets the offsets of a group that has active members.',
   BROKER_NOT_AVAILABLE: 'The broker does not respond, or was closed.',
 };
 
