@@ -39,7 +39,7 @@ export const BROKER_REGIONS = {
   'test-broker-defaults': () => defaultsTable(quickGroupDefaults(new Map())),
   leniencies: () =>
     table(
-      ['id', 'ottla', 'Kafka, and ottla with `--like-kafka`', 'who notices'],
+      ['id', 'ottla', 'Kafka, and ottla with `--like-kafka`', 'what can fail on Kafka'],
       Object.entries(LENIENCIES).map(([id, { here, kafka, affectedClients }]) => [
         code(id),
         here,

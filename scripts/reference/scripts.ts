@@ -5,7 +5,7 @@ import { table } from './markdown.ts';
 export const SCRIPT_REGIONS = {
   'rejected-forms': () =>
     table(
-      ['form', 'instead'],
+      ['rejected form', 'what to do instead'],
       Object.values(REJECTED_FORMS).map((row) => [...row]),
     ),
 };
