@@ -14,19 +14,19 @@ const list = (names: readonly string[]): string => names.map(code).join(', ');
 export const OLD_SPELLING_REGIONS = {
   'old-options': () =>
     table(
-      ['option', 'tools', 'today'],
+      ['option', 'tools', 'replacement'],
       LEGACY_OPTIONS.map(({ name, tools, replacement, subcommand }) => {
         const successor = replacement === undefined ? subcommand : `--${replacement}`;
         return [
           code(`--${name}`),
-          tools.includes('*') ? 'all that had it' : list(tools.map((tool) => `kafka-${tool}`)),
+          tools.includes('*') ? 'every tool that had this option' : list(tools.map((tool) => `kafka-${tool}`)),
           successor === undefined ? 'ignored' : code(successor),
         ];
       }),
     ),
   'old-classes': () =>
     table(
-      ['option', 'class', 'today'],
+      ['option', 'class', 'replacement'],
       LEGACY_CLASSES.map(({ options, names, replacement }) => [
         list(options.map((name) => `--${name}`)),
         list(names),
@@ -35,7 +35,7 @@ export const OLD_SPELLING_REGIONS = {
     ),
   'old-scripts': () =>
     table(
-      ['script', 'today'],
+      ['script', 'replacement'],
       Object.entries(LEGACY_SCRIPTS).map((row) => row.map(code)),
     ),
   'main-classes': () =>
@@ -45,7 +45,7 @@ export const OLD_SPELLING_REGIONS = {
     )}\n\nEarlier packages:\n${list(LEGACY_PACKAGES)}.`,
   'removed-tools': () =>
     table(
-      ['class', 'script', 'today'],
+      ['class', 'script', 'replacement'],
       REMOVED_TOOLS.map(({ className, script, replacement }) => [
         code(className),
         script === undefined ? '' : code(script),
