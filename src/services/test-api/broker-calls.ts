@@ -75,7 +75,7 @@ export const BROKER_CALLS = {
   }),
 
   waitForGroup: defineCall({
-    summary: 'Waits until a consumer, share or streams group has its members, or has read its records.',
+    summary: 'Waits until a consumer, share or streams group has the expected number of members, or the expected lag.',
     method: 'GET',
     path: '/groups/:group',
     isDisruptive: false,

@@ -46,7 +46,7 @@ export const RECORD_CALLS = {
 
   records: defineCall<typeof READ_FIELDS, unknown>({
     summary:
-      'Returns the committed records of a topic by time. With count, it waits until there are at least that many.',
+      'Returns the committed records of a topic, sorted by timestamp. With count, it waits for at least that many.',
     method: 'GET',
     path: '/topics/:topic/records',
     isDisruptive: false,

@@ -29,7 +29,7 @@ const source = objectOf({
 
 export const SEED_CALLS = {
   seed: defineCall({
-    summary: 'Creates topics, schemas, records and group offsets, and remembers them for reseeds. It reads no file.',
+    summary: 'Loads a seed from the request body, and keeps it for reseeds. The broker reads no file from its disk.',
     method: 'POST',
     path: '/seed',
     isDisruptive: false,
