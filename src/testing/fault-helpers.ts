@@ -24,7 +24,10 @@ export interface FaultHelpers {
   fault(rule: GivenRule): Promise<Fault>;
   /** Returns the rules with their hits, oldest first. */
   faults(): Promise<FaultState[]>;
-  /** Returns the requests that clients have sent since `clear`, oldest first. Fails rather than return too few. */
+  /**
+   * Returns the requests that clients have sent since the last `clear`, oldest first. Fails if the list could be
+   * incomplete.
+   */
   requests(filter?: RequestFilter): Promise<RecordedRequest[]>;
 }
 

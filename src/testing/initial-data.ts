@@ -14,8 +14,8 @@ import { definitionOf, type TopicDefinition, writeInitialRecords } from './topic
 /** The startup seed option. */
 export interface SeedOptions {
   /**
-   * Topics, schemas, records and group offsets to write before the start resolves: the path of a YAML or JSON file, or the same
-   * content as an object. A `dataDir` gets them only once. `clear({ reseed: true })` brings them back.
+   * A seed to load at the start: the path of a YAML or JSON file, or the same content as an object. A restart on the
+   * same `dataDir` does not load it again, but `clear({ reseed: true })` does.
    */
   readonly seed?: string | Seed;
 }

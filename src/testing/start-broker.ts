@@ -42,9 +42,9 @@ export interface StartBrokerOptions extends CommonOptions, SecurityOptions, Seed
    */
   readonly dataDir?: string;
   /**
-   * True to remove the data in `dataDir` when the broker is closed. The default is true without a dataDir, unless `log.dirs` has
-   * data already. Only the broker's own files are removed; a directory that holds other files is kept. So is earlier data on which
-   * the broker fails to start.
+   * True to delete the broker's data when the broker is closed. The default is true without a `dataDir`, unless
+   * `log.dirs` names a directory that already has data. ottla never deletes other files in the directory, or existing
+   * data after a failed start.
    */
   readonly ephemeral?: boolean;
   /** The cluster id for a new directory; an existing directory must have the same id. The default is a random id. */
@@ -56,20 +56,17 @@ export interface StartBrokerOptions extends CommonOptions, SecurityOptions, Seed
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** Topics, with their first records, to create before the broker is ready; existing topics are not changed. */
   readonly topics?: readonly (TopicDefinition | string)[];
-  /**
-   * True to serve the web UI, metrics and a schema registry at {@link Broker.url}, the address of the broker for browsers and
-   * serializers. The default is false.
-   */
+  /** True to serve the web UI, the metrics and a schema registry at {@link Broker.url}. The default is false. */
   readonly page?: boolean;
   /** True for a schema registry at {@link Broker.url}; the same as `page`. */
   readonly schemaRegistry?: boolean;
   /** The receiver of the broker's log messages. By default there is none. */
   readonly logger?: Logger;
   /**
-   * True for a broker that works as a server: the process runs until the broker is closed, and a fetch waits for records as
-   * long as the client asks. False for a test: its run ends even when it forgot to close the broker, and a fetch of
-   * version 11 or later waits for 200 ms at most, so that an idle consumer stops quickly. The default is false, with one exception:
-   * a broker on a fixed port keeps a script running, unless the script uses the test calls, such as `produce` and `records`.
+   * True to use the broker as a server: it keeps the process running until you close it. The default, false, suits
+   * tests: the process can exit while the broker is open, and a fetch (version 11 or later) waits at most 200 ms, so
+   * that consumers stop quickly. If you omit this option in a script that sets a fixed port, the broker keeps the
+   * script running until you call a method such as `produce`.
    */
   readonly keepAlive?: boolean;
   /**
@@ -99,8 +96,8 @@ export interface Broker extends SuiteHelpers {
   /** The absolute path of the data directory. */
   readonly dataDir: string;
   /**
-   * Fails the next requests of an API with an error, both by Kafka's names: `fail('Produce', 'NOT_LEADER_OR_FOLLOWER', {
-   * times: 2 })`. These requests have no other effect. `clear` removes the fault.
+   * Makes the next requests of an API fail with an error: `fail('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 2 })`.
+   * The broker does not process these requests. `clear` removes the fault.
    */
   fail(api: string, errorName: string | number, options?: FaultOptions): void;
   /** Stops the broker cleanly. Resolves when all data is on disk and the directory is unlocked. Repeated calls are allowed. */

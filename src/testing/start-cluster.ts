@@ -17,7 +17,10 @@ import type { TopicDefinition } from './topics.ts';
 export interface StartClusterOptions extends CommonOptions, SecurityOptions, SeedOptions {
   /** The number of brokers; default 3. */
   readonly brokers?: number;
-  /** Nodes that are only controllers. By default the first three brokers are controllers; of fewer, only the first. */
+  /**
+   * The number of extra nodes that are only controllers. By default there are none, and the first three brokers are
+   * also controllers. With fewer than three brokers, only the first is a controller.
+   */
   readonly controllers?: number;
   /** The replication factor of new and internal topics. The default is 3, but at most the number of brokers. */
   readonly replicationFactor?: number;
@@ -29,13 +32,13 @@ export interface StartClusterOptions extends CommonOptions, SecurityOptions, See
   /** The port of the first broker; the other brokers get the next ports. The default 0 takes any free ports. */
   readonly port?: number;
   /**
-   * The cluster's directory. When it already has a cluster, that cluster must have the requested number of nodes; the other
-   * options change it. The default is a temporary directory that is removed when the cluster is closed.
+   * The cluster's directory. If it already has a cluster, the number of nodes must match, and the other options are
+   * applied to that cluster. The default is a temporary directory that is removed when the cluster is closed.
    */
   readonly dataDir?: string;
   /**
-   * True to remove the cluster's files when it is closed. The default is true without a dataDir, else false. A directory that
-   * holds other files is kept, with those files.
+   * True to delete the cluster's files when it is closed. Other files in the directory stay. The default is true
+   * without a `dataDir`, and false with one.
    */
   readonly ephemeral?: boolean;
   /** Topics, with their first records, to create before the cluster is ready; existing topics are not changed. */

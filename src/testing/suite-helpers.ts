@@ -41,8 +41,8 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
    */
   clientOptions(user?: string): ClientOptions;
   /**
-   * Creates a topic with its first records, and resolves when every broker knows it. An existing topic with these settings is not an error;
-   * it gets the records only when it has none.
+   * Creates a topic with its first records, and resolves when every broker knows the topic. If the topic already exists
+   * with these settings, the call succeeds, and writes the records only if the topic is empty.
    */
   createTopic(topic: TopicDefinition | string): Promise<void>;
   /** Returns the names of the topics, without Kafka's internal topics and the schemas topic. */
@@ -52,41 +52,41 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
   /** Produces records, each a string or `{ key, value, headers, partition, timestamp, schema }`. Resolves when they are in the topic. */
   produce(topic: string, records: readonly (string | RecordToWrite)[]): Promise<void>;
   /**
-   * Returns all committed records of a topic by timestamp; records of one partition stay in offset order. It rejects a list
-   * that does not fit into the heap of this process.
+   * Returns all committed records of a topic, sorted by timestamp. The records of one partition stay in offset order.
+   * Fails if the records do not fit into the heap of this process.
    */
   records(topic: string, options?: ReadOptions): Promise<StoredRecord[]>;
-  /** Yields the records of `records` one at a time, for `for await`. It holds only a few of them, so the topic may have any size. */
+  /** Like `records`, but yields the records one at a time, for `for await`. The topic may have any size. */
   eachRecord(topic: string, options?: ReadOptions): AsyncIterable<StoredRecord>;
   /**
    * Waits until a topic has at least `count` records (default 1), and returns what `records` returns. The topic may be created later.
    */
   waitForRecords(topic: string, count?: number, options?: WaitOptions & ReadOptions): Promise<StoredRecord[]>;
   /**
-   * Waits until a consumer or share group has `members` members with partitions (default: one or more) and a consumer lag of at
-   * most `lag`. Without `lag` only the members count. Skipped records are not lag; the result names them, and is undefined when
-   * there are none.
+   * Waits until a consumer or share group is stable and has a member. Pass `members` to wait for an exact number of
+   * members. Pass `lag` to wait until the lag is at most that number; the group then needs no member. Skipped records
+   * do not count as lag. The result lists them, and is undefined if there are none.
    */
   waitForGroup(
     groupId: string,
     expected?: GroupExpectation & WaitOptions,
   ): Promise<Discardable<GroupWaitResult> | undefined>;
   /**
-   * Returns a message for each rejected client: a missing permission, a wrong password, missing TLS. A wait that fails
-   * names them, too. A broker returns those since `clear`; a cluster returns those that its doctor finds.
+   * Returns a message for each client that was rejected, for example for a missing permission or a wrong password. A
+   * single broker returns the rejections since the last `clear`. A cluster returns the rejections that the doctor
+   * currently reports.
    */
   refusals(): Promise<string[]>;
   /** Returns the doctor's findings, which explain why a client or group is stalled. */
   doctor(): Promise<Finding[]>;
   /**
-   * Writes topics, schemas, records and group offsets: those of a YAML or JSON file, or the same content as an object. All of it is
-   * checked first. `clear({ reseed: true })` writes it again.
+   * Loads a seed: the path of a YAML or JSON file, or the same content as an object. The whole seed is validated before
+   * anything is written. `clear({ reseed: true })` loads it again.
    */
   seed(seed: string | Seed): Promise<SeedResult>;
   /**
-   * Removes all records, and all groups without members. Topics and client connections stay; offsets are not reset. Clients
-   * continue with the next new records. The schemas of the registry stay, too, unless `schemas` is true. Open
-   * transactions are aborted, and their producers are fenced.
+   * Deletes all records, all faults, and the groups that have no members. Topics, schemas and client connections stay,
+   * and offsets do not return to 0. Open transactions are aborted, and their producers are fenced.
    */
   clear(options?: ClearOptions): Promise<void>;
   /**
@@ -95,8 +95,8 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
    */
   remember(options?: RememberOptions): Promise<string>;
   /**
-   * Restores a snapshot, as often as you like. Records are not part of it: all are removed, and its seeds are written
-   * again. Members that have joined since are expired, and the others may finish their work first.
+   * Restores a snapshot. It deletes all records, and writes the snapshot's seeds again. Group members that joined after
+   * the snapshot are removed. The other members get time to finish their work before the records are deleted.
    */
   restore(state: string, options?: RestoreOptions): Promise<Restored>;
 }

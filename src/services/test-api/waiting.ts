@@ -25,8 +25,8 @@ import type { Closable, TestApiSession } from './session.ts';
 /** The timeout of a wait. */
 export interface WaitOptions {
   /**
-   * The default is 4000, or 10000 while a node is paused or partitioned. Test runners give a test more time, so the message can
-   * say what was missing.
+   * The default is 4000, or 10000 while a node is paused or partitioned. Keep it below the test's own timeout, so that
+   * you see the wait's error.
    */
   readonly timeoutMs?: number;
 }

@@ -8,14 +8,14 @@ export interface GroupMember {
   readonly groupInstanceId: string | null;
 }
 
-/** Selects the member that has all these fields. A group with one member needs none. */
+/** Selects the member that matches all the given fields. If the group has only one member, you can omit them all. */
 export interface MemberChoice {
   readonly clientId?: string;
   readonly memberId?: string;
   readonly groupInstanceId?: string;
 }
 
-/** The simulated elapsed time. The default is none. */
+/** How much time the call pretends has passed. The default is 0. */
 export interface PassedTime {
   readonly afterMs?: number;
   /** Like `afterMs`, but as a duration string, such as `8d` or `1h30m`. */
@@ -29,9 +29,9 @@ export interface Rebalance {
 
 /** The result of `compact` and `applyRetention`. */
 export interface Cleanup {
-  /** Warnings about an ambiguous `after`. It is missing when there are none. */
+  /** Warnings about an ambiguous `after`, such as `6M`, which means minutes. Absent when there are no warnings. */
   readonly warnings?: readonly string[] | undefined;
-  /** Aborted records count, but transaction markers do not. */
+  /** The number of removed records. It includes aborted records, but not transaction markers. */
   readonly removedRecords: number;
   readonly partitions: { partition: number; removedRecords: number; logStartOffset: number }[];
 }

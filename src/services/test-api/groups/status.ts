@@ -24,7 +24,7 @@ import type { BrokerDiagnostics } from '../../../server/broker/operations.ts';
 export interface GroupExpectation {
   /** The expected number of members, with or without partitions. */
   readonly members?: number;
-  /** The maximum consumer lag, summed over all topics that it subscribes to or has committed in. */
+  /** The maximum lag, summed over all topics that the group subscribes to or has committed offsets in. */
   readonly lag?: number;
 }
 

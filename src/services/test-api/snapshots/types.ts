@@ -2,7 +2,10 @@
 
 export const RESTORE_TIMEOUT_MS = 10_000;
 
-/** Options of `remember`, for scopes that do not nest. It then returns the snapshot `base` plus the changes from `since` to `until`. */
+/**
+ * Options of `remember`, for fixtures whose lifetimes overlap. Each is the id of a snapshot. The new snapshot is
+ * `base`, plus the changes that were made between `since` and `until`.
+ */
 export interface RememberOptions {
   readonly base?: string | undefined;
   readonly since?: string | undefined;
@@ -13,11 +16,14 @@ export interface RememberOptions {
 /** Options of `restore`. */
 export interface RestoreOptions {
   /**
-   * True to keep the members that have joined since, until another member joins their group. Use it when a consumer of a wider
-   * scope may have joined late. The default is false: they are expired.
+   * True to keep the members that joined after the snapshot, until another member joins their group. Use it if a
+   * consumer that serves many tests may have joined late. By default these members are removed.
    */
   readonly keepMembers?: boolean | undefined;
-  /** True to leave the records in the topics that stay. Only a topic with a seed that the snapshot does not have is emptied. */
+  /**
+   * True to keep the records of the topics that stay. A topic is still emptied if it must be recreated, or was seeded
+   * after the snapshot.
+   */
   readonly keepRecords?: boolean | undefined;
   /**
    * The longest wait for the remaining members to finish in-flight work. By default the wait ends after 10 s, or after
