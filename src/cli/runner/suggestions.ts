@@ -39,5 +39,7 @@ export async function withNearestCommand(error: CommandError, io: CommandContext
   const omission = droppedFlags.length === 0 ? undefined : `Nothing similar to ${droppedFlags.join(' or ')} was found.`;
   // The hint for an unknown instance lists those that exist.
   const list = error.code === 'NOT_FOUND' ? error.details.hint : undefined;
-  return error.with({ hint: joinMessages([list, omission, hintText`Did you mean: [[${line}]]`], '\n') });
+  return error.with({
+    hint: joinMessages([list, joinMessages([omission, hintText`Did you mean: [[${line}]]`], ' ')], '\n'),
+  });
 }

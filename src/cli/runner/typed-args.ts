@@ -21,7 +21,8 @@ export function withoutSecrets(args: readonly string[]): string[] {
       (isSecretProperty(previous.replace(/=$/, '')) && previous !== 'passwd') || /^--(?:hmac|token|pw)$/.test(previous);
     const isAfterUser = beforeThat === '--user' && !arg.startsWith('-');
     if (isAfterSecretName || isAfterUser || (hasUser && previous === '-p')) return HIDDEN;
-    if (CLIENT_PROPERTY.test(previous)) return arg.replace(/=.*/s, `=${HIDDEN}`);
+    if (CLIENT_PROPERTY.test(previous) && !/^(?:brokers|bootstrap\.servers)=[^@]*$/.test(arg))
+      return arg.replace(/=.*/s, `=${HIDDEN}`);
     const masked = maskSecrets(arg, HIDDEN).replace(
       /^(-X[\w.]+=|--(?:hmac|token|pw)=|[\w.-]+:(?=[^/].*@)).*/s,
       `$1${HIDDEN}`,

@@ -43,7 +43,7 @@ export class FilledTemplate {
 
   get cost(): number {
     // With options of their own, users hardly want those of the example.
-    const hasOwnOptions = this.#options.some(({ option }) => option.required && !isTargetOption(option));
+    const hasOwnOptions = this.#options.some(({ option }) => !isTargetOption(option));
     const costOf = ({ keepsSample, option }: Slot): number => {
       if (!keepsSample) return option === undefined ? POINTS.argumentPlaceholder : POINTS.optionPlaceholder;
       return this.#template.isTool ? 0 : hasOwnOptions ? POINTS.argumentPlaceholder : POINTS.sample;
@@ -77,7 +77,8 @@ export class FilledTemplate {
     this.hasUnusedValues ||= slot === undefined;
     if (slot === undefined) return POINTS.unusedValue;
     this.#values.set(slot, [...(this.#values.get(slot) ?? []), value]);
-    if (slot.valueName === 'instance') return isInstance ? POINTS.instance : -POINTS.instance;
+    const creates = this.#options.some(({ option }) => option.long === '--create');
+    if (slot.valueName === 'instance' && !creates) return isInstance ? POINTS.instance : -POINTS.instance;
     if (takesFreeText(slot)) return POINTS.freeText;
     return free === undefined ? POINTS.furtherValue : slot.isOptional ? POINTS.optionalArgument : 0;
   }

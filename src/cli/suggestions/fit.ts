@@ -48,7 +48,8 @@ export class Fit {
       this.#words.cost +
       this.filled.cost +
       Number(template.isExample) * (this.#words.hasPurpose ? POINTS.example : POINTS.unrequestedExample) +
-      Number(this.#isTypedCommand && template.command.commands.length === 0) * POINTS.typedCommand +
+      Number(this.#isTypedCommand && template.command.commands.length === 0) *
+        (this.#hasWrongOption ? POINTS.typedCommandWithOption : POINTS.typedCommand) +
       Number(template.writes) * POINTS.write +
       Number(template.isRare) * POINTS.rareCommand;
   }
@@ -58,9 +59,18 @@ export class Fit {
     const { writes, deletes, isExample, isTool } = this.template;
     const { namesCommand, hasPurpose, asksForDeletion } = this.#words;
     if (this.#ignoresTypedCommand || !(this.explainsUnknown || this.#beginsWithName)) return false;
+    if (deletes && this.#hasWrongOption && !this.#isTypedCommand) return false;
     if (deletes ? !asksForDeletion : writes && !namesCommand && !hasPurpose) return false;
     // The examples of Kafka's tools show their required options.
     return !isExample || isTool || hasPurpose || this.filled.isComplete;
+  }
+
+  /** True when the user has named a command that ottla knows, but with an option that it lacks. */
+  get #hasWrongOption(): boolean {
+    return (
+      this.#line.command?.commands.length === 0 &&
+      this.#line.tokens.some(({ isUnknown, isOption }) => isUnknown && isOption)
+    );
   }
 
   get #isTypedCommand(): boolean {
@@ -98,14 +108,15 @@ export class Fit {
 
   /** True when the template is an answer although it says little about the unknown word. */
   #excuses({ text, isOption, stems }: Token, points: number): boolean {
-    // A command that only reads may as well run without the option.
-    if (isOption) return this.#isTypedCommand && !this.template.writes && !this.template.isExample;
+    if (isOption) return false;
     // An example has a place for the config or the text, as in `produce orders hello`.
     if (
       this.#isTypedCommand &&
       (kindOf(text) === 'pair' ? this.template.isExample : this.template.stages[0]?.start === 'echo')
     )
       return true;
+    // In `start broker`, it adds nothing.
+    if (this.#isTypedCommand && points > 0 && this.template.command.commands.length === 0) return true;
     // In `logs orders`, the unknown word is only a name.
     return this.#words.hasKeyword || (points > 0 && READ_VERBS.has(stems.join()));
   }
@@ -126,7 +137,8 @@ export class Fit {
       return Math.max(points, option.long === `--${text}` ? POINTS.optionName : POINTS.option);
     }
     if (points > 0 || token.command !== undefined) return points;
-    if (/^(?:record|message)$/.test(stems.join())) return POINTS.ignoredWord;
+    this.#ignoresTypedCommand ||= token.isNoun && this.template.writes;
+    if (token.isNoun || /^(?:record|message|list)$/.test(stems.join())) return POINTS.ignoredWord;
     this.#values.push(text);
     return 0;
   }
@@ -146,7 +158,12 @@ export class Fit {
     const points = this.#words.add(token, command.parent === this.#line.command);
     const isLabel = this.#labelsArgument(token);
     const byInitial = points === 0 && this.#isTypedCommand ? optionWithInitial(command, flag, value) : undefined;
-    const option = isLabel ? undefined : (optionNamed(command, token.stems, value) ?? byInitial);
+    // Its value is missing, too.
+    const misspelt =
+      token.isUnknown && value === undefined && points === 0
+        ? findOption(command, `--${token.stems.join('-')}`)
+        : undefined;
+    const option = isLabel ? undefined : (optionNamed(command, token.stems, value) ?? byInitial ?? misspelt);
     if (option !== undefined) {
       this.#addOption(option, token);
       return Math.max(points, POINTS.optionName);
@@ -180,6 +197,6 @@ export class Fit {
     // A switch may replace an option with a value, as `--exit` does `--timeout 2s`.
     const isValueObsolete = flag !== token.text && (value === 'true' || kindOf(value ?? '') === 'duration');
     if ((takesValue || isValueObsolete) && token.value === undefined && value !== undefined) this.#unread.shift();
-    this.filled.addOption(option, flag, takesValue ? value : undefined);
+    this.filled.addOption(option, flag, takesValue ? (value ?? (option.required ? 'VALUE' : undefined)) : undefined);
   }
 }

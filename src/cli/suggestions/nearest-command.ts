@@ -8,7 +8,7 @@ import { readTypedLine } from './typed-line.ts';
 import { kindOf } from './values.ts';
 
 /** A template with a lower score leaves too much of the typed line unexplained. */
-const MIN_SCORE = 0.2;
+const MIN_SCORE = 0;
 
 /** False when the line lacks something without which it might change more than was meant, or another cluster. */
 function isSafeToPaste({ template: { writes, deletes }, dropped, filled }: Fit): boolean {

@@ -2,7 +2,7 @@
 import type { Command, Option } from 'commander';
 import { CommandParser } from '../runner/parser.ts';
 import { acceptedKinds, kindOf } from './values.ts';
-import { similarity, stemsOf } from './vocabulary.ts';
+import { meansDeletion, similarity, stemsOf } from './vocabulary.ts';
 
 export const valueNameOf = ({ flags }: Option): string => /[<[](.*)[>\]]/.exec(flags)?.[1] ?? '';
 
@@ -35,6 +35,7 @@ export function optionNamed(command: Command, words: readonly string[], value: s
     const fits = words.map((word) => similarity(word, declared));
     const kinds = option.required ? acceptedKinds(valueNameOf(option)) : undefined;
     if (option.hidden || fits.includes(0) || kinds?.includes(kindOf(value ?? '')) === false) return 0;
+    if (declared.some(meansDeletion) && !words.some(meansDeletion)) return 0;
     const fit = fits.reduce((sum, each) => sum + each) / Math.max(declared.length, fits.length);
     // A part of a name is enough, but `config` is not `--command-config`, and `file` is not `--schema-file`.
     const needsWholeName = /^--(?:command|connect|schema|key-schema|import)-/.test(option.long ?? '');

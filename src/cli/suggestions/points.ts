@@ -12,15 +12,17 @@ export const POINTS = {
   summary: 0.8,
   /** The name of a local instance. Any other name in its place costs as much. */
   instance: 1.5,
-  ignoredWord: -1,
+  ignoredWord: -1.5,
   furtherValue: -0.8,
   unusedValue: -2,
   droppedOption: -1.4,
 
   // The template …
   typedCommand: 0.7,
+  /** The command was right, and only an option was wrong. */
+  typedCommandWithOption: 2,
   example: -0.2,
-  unrequestedExample: -0.6,
+  unrequestedExample: -0.9,
   write: -0.3,
   rareCommand: -1,
   unnamedLevel: -1,

@@ -6,7 +6,7 @@ import type { Tool } from '../framework/tool.ts';
 import { describeTool } from '../runner/describe-tool.ts';
 import { CommandParser } from '../runner/parser.ts';
 import { findOption, valueNameOf } from './options.ts';
-import { acceptedKinds, kindOf } from './values.ts';
+import { kindOf } from './values.ts';
 import { READ_VERBS, similarity, stem, stemsOf } from './vocabulary.ts';
 
 /** An argument or an option of a template. */
@@ -60,12 +60,12 @@ const RARE_COMMANDS = /^ottla (?:compose|force|fault|requests)\b/;
 const READS = /^(?:List|Show|Print|Get|Check|Diagnose|Wait|Serve)\b/;
 const DELETES = /\b(?:delete|remove|empty|forget|abort|expire|lost)\b/i;
 
-function isGeneral(valueName: string, sample: string): boolean {
-  if (kindOf(sample) === 'pair') return !/=\d/.test(sample);
-  return (
-    valueName === 'pattern' ||
-    !acceptedKinds(valueName)?.some((kind) => kind === 'name' || kind === 'file' || kind === 'address')
-  );
+/** True for a number, a format, or a word that the option's help offers, such as `start`. A config's number may delete data. */
+function isGeneral({ description, argChoices = [] }: Option, sample: string): boolean {
+  const kind = kindOf(sample);
+  if (kind === 'name')
+    return sample.length > 2 && [...argChoices, ...description.toLowerCase().split(/\W+/)].includes(sample);
+  return kind === 'pair' ? !/=\d/.test(sample) : kind === 'number' || kind === 'duration' || sample.includes('%');
 }
 
 function stageOf(operator: string, words: readonly string[], root: readonly Command[]): Stage {
@@ -104,7 +104,7 @@ function stageOf(operator: string, words: readonly string[], root: readonly Comm
         flag: word,
         valueName: sample === undefined ? undefined : valueNameOf(option),
         sample,
-        keepsSample: isGeneral(valueNameOf(option), sample ?? ''),
+        keepsSample: isGeneral(option, sample ?? ''),
       });
     if (argument !== undefined) slots.push({ valueName: argument.name(), sample });
   }
@@ -144,7 +144,10 @@ function effectsOf(declaration: CommandDeclaration | Tool, path: string, isTool:
   // The summary of a tool, or of a command with subcommands, lists all actions. That of `force compact` does not say that it deletes.
   const isOneAction = !isTool && !('subcommands' in declaration);
   const deletes = DELETES.test(summary) || (isDestructive === true && path.startsWith('ottla force'));
-  return { writes: mayWrite, deletes: mayWrite && isOneAction && deletes };
+  return {
+    writes: mayWrite,
+    deletes: isTool ? (declaration as Tool).connects?.deletesData === true : mayWrite && isOneAction && deletes,
+  };
 }
 
 function templatesOf(command: Command, declaration: CommandDeclaration | Tool, root: readonly Command[]): Template[] {
@@ -175,14 +178,21 @@ function templatesOf(command: Command, declaration: CommandDeclaration | Tool, r
     isRare: isTool || 'hidden' in declaration || RARE_COMMANDS.test(path),
     ...effectsOf(declaration, path, isTool),
   };
+  // A word of the summary tells an example from the others only if they lack it.
+  const commonWords = plain.summary.filter(
+    (word) => examples.filter(({ purpose }) => stemsOf(purpose).includes(word)).length > 1,
+  );
   const toTemplate = ({ purpose, ...example }: (typeof examples)[number]): Template => {
     const samples = example.stages.flatMap((stage) => stage.slots.flatMap(({ sample }) => sample ?? []));
     const names = example.stages.flatMap((stage) =>
       stage.slots.flatMap(({ option, sample }) => (option ? [] : (sample ?? []))),
     );
-    const known = [...plain.names.flat(2), ...plain.summary, ...READ_VERBS, ...names.flatMap(stemsOf)];
+    const known = [...plain.names.flat(2), ...commonWords, ...READ_VERBS, ...names.flatMap(stemsOf)];
     const words = stemsOf([purpose, ...samples.filter((sample) => kindOf(sample) === 'pair')].join(' '));
-    const deletes = plain.deletes || (plain.writes && DELETES.test(purpose));
+    const deletes =
+      plain.deletes ||
+      (plain.writes &&
+        DELETES.test([purpose, ...example.stages.flatMap((stage) => stage.slots.map(({ flag }) => flag))].join(' ')));
     const isOptional = ({ option, valueName }: Slot): boolean =>
       !option && slots.some((slot) => slot.isOptional && slot.valueName === valueName);
     const stages = example.stages.map((stage) => ({

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { TOPIC_CONFIGS } from '../../common/configs/topic-configs.ts';
 import { withoutSecrets } from '../runner/typed-args.ts';
 import type { Template } from './templates.ts';
-import { corrected, FILLERS, stemsOf } from './vocabulary.ts';
+import { corrected, FILLERS, stem, stemsOf } from './vocabulary.ts';
 
 export interface Token {
   /** For an option, only its flag. */
@@ -15,6 +15,8 @@ export interface Token {
   readonly stems: readonly string[];
   /** True for the word or option that was rejected. */
   readonly isUnknown: boolean;
+  /** True for a word such as `cluster` in `create cluster lab`: it follows the verb, precedes a name, and is a command. */
+  readonly isNoun: boolean;
   /** The command or subcommand that this word is, if it precedes the unknown one. */
   readonly command: Command | undefined;
 }
@@ -44,9 +46,10 @@ function withConfigsAsPairs(args: readonly string[]): string[] {
   return result;
 }
 
-/** The words to which a typo in `unknown` is corrected. A word that a description has is no typo. */
-function vocabularyFor(unknown: string, templates: readonly Template[]): string[] {
-  return templates.flatMap(({ command, names, keywords, summary, purpose }) => [
+/** The words to which a typo in `unknown` is corrected, those of the typed command first. A word that a description has is no typo. */
+function vocabularyFor(unknown: string, typed: Command | undefined, templates: readonly Template[]): string[] {
+  const related = templates.filter(({ command }) => command === typed || command.parent === typed);
+  return [...related, ...templates].flatMap(({ command, names, keywords, summary, purpose }) => [
     ...(unknown.startsWith('-')
       ? command.options.flatMap(({ long = '' }) => stemsOf(long))
       : [...names.flat(2), ...keywords]),
@@ -63,9 +66,9 @@ export function readTypedLine(args: readonly string[], unknown: string, template
   // A leading word such as `kafka` means nothing, so the word after it counts as the unknown one.
   const rejectedIndex = words.findIndex((word) => nameOf(word) === nameOf(split(unknown)[0]));
   const unknownIndex = words.findIndex((word, i) => i >= rejectedIndex && !FILLERS.has(word));
-  const vocabulary = vocabularyFor(unknown, templates);
   let command: Command | undefined;
-  let candidates: readonly Command[] = templates.flatMap((each) => (each.names.length === 1 ? each.command : []));
+  const commands = templates.flatMap((each) => (each.names.length === 1 ? each.command : []));
+  let candidates: readonly Command[] = commands;
   const tokens = words.map((word, i): Token => {
     const isUnknown = i === unknownIndex;
     const [, flag, value] = /^(--[a-z][\w.-]*|-[a-z])(?:=?(.+))?$/is.exec(word) ?? [];
@@ -74,8 +77,14 @@ export function readTypedLine(args: readonly string[], unknown: string, template
     const named =
       i < unknownIndex ? candidates.find((each) => [each.name(), ...each.aliases()].includes(word)) : undefined;
     if (named !== undefined) [command, candidates] = [named, named.commands];
-    const meantStems = isUnknown ? stems.flatMap((stem) => corrected(stem, vocabulary)) : stems;
-    return { text, isOption: flag !== undefined, value, isUnknown, command: named, stems: meantStems };
+    const meantStems = isUnknown
+      ? stems.flatMap((each) => corrected(each, vocabularyFor(unknown, command, templates)))
+      : stems;
+    const isNoun =
+      i === 1 &&
+      words.length > 2 &&
+      commands.some((each) => each.commands.length > 0 && stem(each.name()) === stem(word));
+    return { text, isOption: flag !== undefined, value, isUnknown, isNoun, command: named, stems: meantStems };
   });
   return { tokens, command, rest: withoutSecrets(args.slice(end)) };
 }

@@ -21,7 +21,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   newest: 'last latest recent',
   follow: 'watch live stream attach listen',
   skip: 'fast forward advance jump',
-  rewind: 'back rollback replay reprocess redo retry',
+  rewind: 'reset seek back rollback replay reprocess redo retry',
   generate: 'random fake fill populate dummy mock sample gen seed',
   measure: 'bench benchmark perf performance loadtest stress throughput speed',
   delay: 'latency slow',
@@ -81,13 +81,18 @@ export function stemsOf(text: string): string[] {
 
 export const meansDeletion = (typed: string): boolean => DELETION.test(typed);
 
-/** True when two words differ by one missing, added or changed letter, or by two swapped ones. */
+/** True when two words have the same letters in another order. */
+function isSwapped(typed: string, word: string): boolean {
+  return typed.length > 3 && [...typed].sort().join() === [...word].sort().join();
+}
+
+/** True when two words differ by one missing, added or changed letter after the first. */
 function isTypo(typed: string, word: string): boolean {
-  if (Math.min(typed.length, word.length) < 4) return false;
+  if (Math.min(typed.length, word.length) < 4 || typed[0] !== word[0]) return false;
   let start = 0;
   while (start < typed.length && typed[start] === word[start]) start++;
   const [a, b] = [typed.slice(start), word.slice(start)];
-  return [a.slice(1), `${a[1]}${a[0]}${a.slice(2)}`].includes(b) || [a, a.slice(1)].includes(b.slice(1));
+  return a.slice(1) === b || a === b.slice(1) || a.slice(1) === b.slice(1);
 }
 
 const MEANINGS = new Map<string, string[]>();
@@ -106,6 +111,7 @@ export function corrected(typed: string, known: readonly string[]): string[] {
   const isKnown = (word: string): boolean => MEANINGS.has(word) || known.includes(word);
   if (isKnown(typed)) return [typed];
   const similar =
+    known.find((word) => isSwapped(`${typed}s`, word) || isSwapped(typed, word) || isSwapped(typed, `${word}s`)) ??
     known.find((word) => isTypo(typed, word) || isTypo(typed, `${word}s`)) ??
     known.find((word) => typed.length > 3 && word.startsWith(typed));
   const halves = [...typed].map((_, at) => [stem(typed.slice(0, at)), typed.slice(at)]);

@@ -41,16 +41,17 @@ export class WordMatch {
    * Returns the points for a word that describes the template, or 0. Each part of a word such as `create-topic` must do so.
    * @param mayName false when the word can only be part of a description
    */
-  add({ text, stems }: Token, mayName: boolean): number {
+  add({ text, stems, command }: Token, mayName: boolean): number {
     const isKeyword = this.#template.keywords.includes(text) && text.startsWith('-');
     const words = isKeyword ? [text] : stems.filter((word) => !FILLERS.has(word));
     if (words.some((word) => this.#compare(word, mayName || isKeyword).best === 0)) return 0;
     let points = 0;
     for (const word of words) {
       const { levels, keyword, name, purpose, best } = this.#compare(word, mayName || isKeyword);
-      this.hasPurpose ||= purpose > 0;
+      this.hasPurpose ||= purpose > 0 && command === undefined;
       this.#hasDeletionWord ||= meansDeletion(word) && (name > 0 || this.#template.isTool);
-      points += best;
+      // The name of a typed command says nothing about the example.
+      points += command !== undefined && name === 0 ? Math.min(best, POINTS.summary) : best;
       if (name === 0) continue;
       // A keyword belongs to one command, and so names all its levels.
       for (const [level, fit] of levels.entries()) if (name === fit || name === keyword) this.#namedLevels.add(level);

@@ -13,10 +13,10 @@ import { DataHome } from '../../instances/data-home.ts';
 import { ottla } from '../../support/ottla.ts';
 
 test.each([
-  ['reset', /ottla purge NAME.*ottla topics empty NAME.*ottla groups reset NAME/],
+  ['reset', /: ottla groups reset GROUP --to start\n/],
   ['reset billing', /: ottla groups reset billing --to start\n/],
   ['exec -it kafka /bin/sh', /: ottla compose exec SERVICE sh\n/],
-  ['create cluster lab', /: ottla start --brokers 3 lab\n/],
+  ['create cluster lab', /: ottla start lab --brokers 3 --create\n/],
   ['start shop --port 0', /: ottla start shop --create --port 0\n/],
   ['start --name shop --config missing', /: ottla start shop --create --config missing\n/],
   ['start shop lab --create', /--create is for one instance/],

@@ -64,7 +64,7 @@ test('a similar name comes before a similar command', async () => {
 });
 
 test('the hint names the options that it leaves out, and for an unknown instance those that exist', async () => {
-  expect((await ottla('consume payments --pretty')).stderr).toContain('Nothing similar to --pretty was found.');
+  expect((await ottla('head payments --pretty')).stderr).toContain('Nothing similar to --pretty was found.');
   expect((await ottla('logs payments')).stderr).toContain('Instances: demo\n');
 });
 

@@ -1,4 +1,5 @@
 import { Help } from 'commander';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 
 /** `ottla start`, `stop`, `purge`, `ps` and `status` do the same, so only the text of the help leaves these out. */
@@ -13,7 +14,12 @@ export const command = defineCommand({
     'ottla cluster start 2': 'Start it again',
     'ottla cluster partition 1 / 2,3 && ottla cluster heal': 'Isolate node 1, then reconnect it',
   },
-  hints: { ARGUMENT: 'To name a cluster, use --name NAME.' },
+  hints: {
+    ARGUMENT: 'To name a cluster, use --name NAME.',
+    'config configs': hintText`To read, use: [[ottla configs get --broker ID]]. To change the whole cluster, use: [[ottla configs set NAME=VALUE --broker default]]`,
+    partitions: hintText`To see the partitions of a topic, use: [[ottla topics describe TOPIC]]`,
+    unregister: hintText`Use Kafka's tool: [[ottla kafka-cluster unregister --id ID]]`,
+  },
   configure(parser) {
     const visible = parser.createHelp().visibleCommands(parser);
     const visibleCommands = () => visible.filter((inner) => !OLDER_SUBCOMMANDS.includes(inner.name()));

@@ -15,7 +15,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { topic?: 
   name: 'consume',
   summary: 'Print the records of topics',
   keywords:
-    'read cat subscribe sub receive fetch pull poll peek browse message record select less -C tail view scan grep search',
+    'read cat subscribe sub receive fetch pull poll peek browse message record select less -C tail view scan grep search consumer',
   description: 'With --output json, each record is one line that ottla produce --input json can read.',
   arguments: { '[topic...]': "Topics; * matches any text, as in 'orders-*'" },
   options: (io) => [

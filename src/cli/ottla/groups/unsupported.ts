@@ -1,13 +1,15 @@
-/** Group subcommands of rpk and kaf. They fail as unknown commands, and not as unknown groups. */
+/** The group subcommands of rpk and kaf that ottla has elsewhere. Each fails with the command to use. */
 
+import { hintText } from '../../../common/base/text/hint.ts';
 import { openTarget } from '../../connection/ottla-session.ts';
 import { type CommandDeclaration, defineCommand } from '../../framework/declaration.ts';
-import { unknownCommand } from '../../runner/suggestions.ts';
+import { usageError } from '../../framework/error.ts';
+import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 
-function unsupported(name: string): CommandDeclaration {
+function unsupported(name: string, purpose: string, command: string, exampleArgs: string): CommandDeclaration {
   return defineCommand({
     name,
-    summary: 'Suggest the command that ottla has instead',
+    summary: `Suggest ${command}`,
     arguments: { '[word...]': 'Any arguments' },
     examples: {},
     json: 'document',
@@ -15,11 +17,15 @@ function unsupported(name: string): CommandDeclaration {
     configure: (parser) => parser.helpOption(false).allowUnknownOption(),
     async run(_args, _options, io) {
       await openTarget(io);
-      throw unknownCommand(name, io.name);
+      throw usageError(
+        `unknown command "${name}"`,
+        hintText`${purpose}: [[${suggestOnTarget(io, command, exampleArgs.split(' '))}]]`,
+      );
     },
   });
 }
 
-export const deleteOffsets = unsupported('delete-offsets');
-export const offsetDelete = unsupported('offset-delete');
-export const peek = unsupported('peek');
+const DELETE = ['To delete offsets', 'ottla groups', '--delete-offsets --group GROUP --topic TOPIC'] as const;
+export const deleteOffsets = unsupported('delete-offsets', ...DELETE);
+export const offsetDelete = unsupported('offset-delete', ...DELETE);
+export const peek = unsupported('peek', 'To see the record at an offset', 'ottla consume', 'TOPIC -p N -o OFFSET -n 1');

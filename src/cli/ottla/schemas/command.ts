@@ -20,6 +20,7 @@ export const command = defineCommand({
   name: 'schemas',
   aliases: ['schema'],
   summary: 'List, register, check and delete schemas',
+  keywords: 'registry',
   description:
     'It works with any Confluent-compatible registry: that of --schema-registry, of the profile or of the client settings, or else that of an ottla broker.',
   options: registryOptions,

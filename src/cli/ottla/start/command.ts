@@ -13,7 +13,7 @@ const COMMON_FLAGS = ['--port', '--ephemeral', '--topic', '--allow-control', '--
 export const command = defineCommand<ServeOptions & UnsetFlag & { readonly create?: true }, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
-  keywords: 'run daemon background cluster',
+  keywords: 'run daemon background',
   description:
     'An instance starts with the options that it had. Further ones add to them. For all options, see ottla help serve for a broker, and ottla help cluster start for a cluster. A new name creates a broker; a script needs --create for that.',
   arguments: {
@@ -32,7 +32,7 @@ export const command = defineCommand<ServeOptions & UnsetFlag & { readonly creat
   ],
   examples: {
     'ottla start': 'Run the default broker on 127.0.0.1:9092',
-    'ottla start --brokers 3': 'Run a cluster on 9092, 9093 and 9094',
+    'ottla start --brokers 3': 'Create a cluster on 9092, 9093 and 9094',
     'ottla start shop': 'Run the instance named shop, with its own port and data',
   },
   json: 'lines',

@@ -1,5 +1,5 @@
-import { hintText } from '../../../common/base/text/hint.ts';
 import { InvalidArgumentError } from 'commander';
+import { hintText } from '../../../common/base/text/hint.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
 import { tailCount } from '../../framework/options/values.ts';

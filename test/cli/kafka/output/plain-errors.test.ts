@@ -139,20 +139,23 @@ test('an unexpected failure is also reported without Java class names', async ()
 });
 
 test.each([
-  ['-j', 'unknown option -j. For a list, run: ottla consume --help'],
-  ["--pasword=it's secret", 'unknown option --pasword. For a list, run: ottla consume --help'],
+  ['-j', 'unknown option -j. Did you mean: ottla consume orders --json'],
+  [
+    "--pasword=it's secret",
+    'unknown option --pasword. Nothing similar was found. For a list, run: ottla consume --help',
+  ],
   ['-Gx', 'unknown option -Gx. To join a consumer group, use -g GROUP.'],
   [
     '--from-follower',
     'unknown option --from-follower. To fetch from a follower, use --replica BROKER-ID or --rack NAME.',
   ],
-  ['--outpt', 'unknown option --outpt. Did you mean --output?'],
+  ['--outpt', 'unknown option --outpt. Did you mean: ottla consume orders --output VALUE'],
 ])("ottla's own commands tell of the unknown option %s in the same way", async (word, sentence) => {
   expect((await runTool(consume, ['orders', word])).stderr).toBe(`ottla consume: ${sentence}\n`);
 });
 
 test.each(['stop', 'restart', 'purge'])('ottla %s --name says where the name goes', async (name) => {
   expect((await ottla([name, '--name', 'shop'])).stderr).toBe(
-    `ottla ${name}: unknown option --name. Give the name as an argument: ottla ${name} NAME\n`,
+    `ottla ${name}: unknown option --name. Did you mean: ottla ${name} shop\n`,
   );
 });

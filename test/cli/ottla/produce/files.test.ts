@@ -78,7 +78,7 @@ test.each<[string[], string, string]>([
     'order.json, line 1: it has no "value"; without --input json, --file',
   ],
   [['order.json'], '', 'use --file order.json'],
-  [['two teas'], '', 'echo TEXT | ottla produce'],
+  [['two teas'], '', "echo 'two teas' | ottla produce"],
   [['-K', '\\n'], '', 'A line feed ends the line'],
   [['-K', '\\xfe'], 'abc\n', 'it has no \\xfe between'],
 ])('%j sends nothing', async (argv, stdin, message) => {

@@ -250,7 +250,7 @@ test.each([
 });
 
 test("rpk's command gets a hint, and subjects are completed", async () => {
-  expect((await ottla('registry subject delete')).stderr).toContain('see: ottla schemas --help');
+  expect((await ottla('registry subject delete')).stderr).toContain('Did you mean: ottla schemas delete SUBJECT');
   await ottla('schema create completed-value -', { stdin: '"int"' });
   const words = await candidatesFor(['ottla', 'schemas', 'get', 'compl'], Object.assign(new TestIo(), environment()));
   expect(words).toEqual([{ word: 'completed-value' }]);

@@ -36,7 +36,7 @@ test.each([
 test.each([
   ['orders -n +5', 'starts at one with --offset'],
   ['orders -n x', 'invalid value "x" for --lines'],
-  ['orders -g billing', 'the consume command joins'],
+  ['orders -g billing', 'ottla consume TOPIC -g GROUP'],
   ['ordres', 'ottla tail: unknown topic "ordres". Did you mean orders?'],
 ])('tail %s fails with "%s"', async (line, message) => {
   expect(await fixture.run(tail, line.split(' '))).toEqual({
