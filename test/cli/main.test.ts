@@ -31,7 +31,11 @@ describe('the first help', () => {
     async (word) => {
       const { code, stdout } = await ottla(word);
       const lines = stdout.trimEnd().split('\n');
-      expect([code, lines[0], lines.filter((line) => line.length >= 80)]).toEqual([0, 'Examples:', []]);
+      expect([code, lines[0], lines.filter((line) => line.length >= 80)]).toEqual([
+        0,
+        expect.stringMatching(/^ottla is Kafka /),
+        [],
+      ]);
       expect(lines.length).toBeLessThanOrEqual(22);
       for (const command of [
         'start',
@@ -73,16 +77,15 @@ test('an unknown command is reported with the nearest name', async () => {
   // Every JavaScript object has a property of this name.
   expect((await ottla('constructor')).stderr).toContain('unknown command "constructor"');
   expect((await ottla('xyzzyplugh')).stderr).toBe(
-    'ottla: unknown command "xyzzyplugh". For a list, run: ottla help --all\n',
+    'ottla: unknown command "xyzzyplugh". Nothing similar was found. For a list, run: ottla help --all\n',
   );
 });
 
 test.each([
-  ['consumer', 'consume'],
-  ['ls', 'topics'],
+  ['ls', 'topics list'],
   ['daemon', 'start'],
   ['create', 'topics create NAME'],
-  ['query', 'consume'],
+  ['query', 'consume TOPIC'],
 ])('%s, a command of other tools, is answered with %s', async (word, command) => {
   expect((await ottla(word)).stderr).toContain(` Did you mean: ottla ${command}\n`);
 });
@@ -106,16 +109,16 @@ test.each([
 
 test.each([
   ['cluster create', 'ottla start --brokers 3'],
-  ['up', 'ottla start --brokers 3'],
+  ['up', 'ottla start\n'],
   ['down', 'ottla stop'],
-  ['broker stop 2', 'ottla cluster stop ID'],
-  ['container start -n 5', 'Did you mean: ottla start --brokers 3 -n 5'],
+  ['broker stop 2', 'ottla cluster stop 2'],
+  ['container start -n 5', 'Did you mean: ottla start -n 5'],
   ['cluster statsu', 'Did you mean: ottla cluster status\n'],
   ['force xyzzyplugh', 'For a list, run: ottla force --help'],
   ['acl lsit', 'Did you mean: ottla acls list\n'],
-  ['broker start 2', 'ottla cluster start ID'],
+  ['broker start 2', 'ottla cluster start 2'],
   ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],
-  ['topics create x --partitons 3', 'Did you mean --partitions?'],
+  ['topics create x --partitons 3', 'Did you mean: ottla topics create x -p 3'],
 ])("the guess ottla %s is answered with today's command", async (line, answer) => {
   expect((await ottla(line)).stderr).toContain(answer);
 });

@@ -2,7 +2,8 @@ import { defineCommand } from '../framework/declaration.ts';
 import { option } from '../framework/options/option.ts';
 
 /** With the prompts before and after it, this fits a screen of 24 lines and 80 columns. */
-export const SHORT_HELP = `Examples:
+export const SHORT_HELP = `ottla is Kafka for development and tests: brokers and tools without a JVM.
+
   ottla start                        # run a broker on 127.0.0.1:9092
   ottla start --brokers 3            # or a cluster; try ottla cluster kill 2
   ottla compose up -d                # or the brokers of a compose file
@@ -17,7 +18,6 @@ export const SHORT_HELP = `Examples:
   ottla stop                         # stop it; also restart, logs, ps, purge
 
 Usage: ottla <command> [options]
-
 More commands: serve (in the foreground), ui, configs, acls, users, schemas.
 Commands use the local broker; -b or --profile selects another cluster.
 Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.

@@ -132,7 +132,7 @@ test('an empty list is reported in a sentence', async () => {
 
 test.each(['help', 'topics --help', 'kafka-topics --help'])('the examples of %s fit into 60 columns', async (line) => {
   const { stdout } = await ottla(line, { terminal: true, columns: 60 });
-  expect(/^Examples:\n(?: .*\n|\n)+/.exec(stdout)?.[0]).not.toMatch(/.{61}/);
+  expect(/^(?:Examples:|ottla is [^:]*:[^.]*\.)\n(?: .*\n|\n)+/.exec(stdout)?.[0]).not.toMatch(/.{61}/);
 });
 
 test('a stopped group is named once', async () => {

@@ -2,6 +2,7 @@
 import { delimiter, join } from 'node:path';
 import { codeBlocks } from '../../support/doc-pages.ts';
 import { createTempDir, ottla, removeTempDir, repository, run } from '../../support/processes.ts';
+import { until } from '../../support/wait.ts';
 
 export const COLUMNS = 124;
 const FIRST_PORT = 9092;
@@ -10,6 +11,7 @@ const LINES: readonly string[] = codeBlocks('../README.md', 'sh', '## First step
   block
     .replaceAll(/ *\\\n */g, ' ')
     .split('\n')
+    .map((line) => line.replace(/ +# .*/, ''))
     .filter((line) => line !== '' && !line.startsWith('#')),
 );
 
@@ -39,11 +41,11 @@ export async function playFirstSteps(): Promise<Map<string, string>> {
     for (const line of LINES) {
       const isStart = line.startsWith('ottla start');
       const typed = isStart ? `${line} --port 0` : line.replaceAll(`:${FIRST_PORT}`, `:${ports[0]}`);
-      const { code, stdout } = await run(
-        'script',
-        ['-qec', `stty cols ${COLUMNS} rows 24; ${typed}`, '/dev/null'],
-        options,
-      );
+      const { code, stdout } = await until(line, async () => {
+        const result = await run('script', ['-qec', `stty cols ${COLUMNS} rows 24; ${typed}`, '/dev/null'], options);
+        // A reader types the next command long after all brokers know a new topic.
+        return line.includes('--describe') && result.code !== 0 ? undefined : result;
+      });
       if (code !== 0) throw new Error(`"${line}" has failed: ${stdout}`);
       if (isStart) ports = /ready on (\S+)/.exec(stdout)?.[1]?.match(/(?<=:)\d+/g) ?? [];
       const shown = stdout.replaceAll(/(?<=:)\d{4,5}\b/g, (port) =>

@@ -37,9 +37,10 @@ export function rowsOf(line: string): string[] {
   return rows;
 }
 
-/** The commands and their output. The first output is left out, because it only tells what to try next. */
+/** The commands up to the short forms, and their output. The first output is left out, because it only tells what to try next. */
 export function shownLines(outputs: ReadonlyMap<string, string>): string[] {
-  return [...outputs].slice(1).flatMap(([line, output]) => `$ ${line}\n${output}`.trimEnd().split('\n'));
+  const end = [...outputs.keys()].findIndex((line) => line.startsWith('ottla topics'));
+  return [...outputs].slice(1, end).flatMap(([line, output]) => `$ ${line}\n${output}`.trimEnd().split('\n'));
 }
 
 export function pictureOf(outputs: ReadonlyMap<string, string>): string {

@@ -1,16 +1,27 @@
 /**
  * Runs the `console` blocks of a page on a terminal, and compares their output with the page. Only the ports differ: a command
  * that starts brokers gets `--port 0`, a file of the page gets free ports, and later lines use those.
+ * A command with the comment `# in terminal N` runs until the page stops its broker, and a `text` block is the output of one such terminal.
  */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
-import { codeBlocks, fileNameOf } from '../../../support/doc-pages.ts';
-import { createTempDir, freePort, ottla, removeTempDir, repository, run } from '../../../support/processes.ts';
+import { blocksIn, codeBlocks, fileNameOf, readPage } from '../../../support/doc-pages.ts';
+import {
+  BackgroundProcess,
+  createTempDir,
+  freePort,
+  ottla,
+  removeTempDir,
+  repository,
+  run,
+} from '../../../support/processes.ts';
 import { untilMetadataPropagated } from '../../../support/settled.ts';
+import { until } from '../../../support/wait.ts';
 
 interface Step {
+  /** Empty for the output of another terminal. */
   readonly command: string;
   readonly shown: readonly string[];
 }
@@ -21,13 +32,16 @@ type Ports = Map<string, string>;
 /** A port of the host. In `"9092:9092"`, the second is the container's. */
 const PAGE_PORT = /\b2?909\d\b(?!")/g;
 const STARTS_BROKERS = /^ottla start\b/;
-/** Replicas take a moment to catch up, and a lag shows its age from one second on. These commands only read, so they are repeated. */
-const CHANGES_WITH_TIME = / describe |^ottla doctor$/;
+/** Replicas and commits take a moment, and a lag shows its age from one second on. These commands only read, so they are repeated. */
+const CHANGES_WITH_TIME = / describe |^ottla (?:doctor|groups(?: workers)?)$/;
+const OTHER_TERMINAL = '# in terminal ';
 const PATIENT = { timeout: 60_000, interval: 100 };
 
 export function stepsOf(page: string): Step[] {
-  return codeBlocks(page, 'console')
-    .flatMap((block) => block.trimEnd().split(/\n(?=\$ )/))
+  const hasTerminals = readPage(page).includes(OTHER_TERMINAL);
+  return blocksIn(readPage(page))
+    .filter(({ language }) => language === 'console' || (hasTerminals && language === 'text'))
+    .flatMap(({ language, code }) => (language === 'text' ? `\n${code}` : code).trimEnd().split(/\n(?=\$ )/))
     .map((text) => {
       const [first = '', ...shown] = text.split('\n');
       return { command: first.replace(/^\$ /, ''), shown };
@@ -88,7 +102,16 @@ export async function playPage(page: string): Promise<void> {
   };
   const options = { cwd: directory, env };
   const ports: Ports = new Map();
+  const terminals: BackgroundProcess[] = [];
+  const endTerminals = () =>
+    Promise.all(
+      terminals.splice(0).map((terminal) => {
+        terminal.child.stdin.write('\x03');
+        return until('the terminal ends', () => terminal.exit);
+      }),
+    );
   onTestFinished(async () => {
+    await endTerminals();
     await ottla('ottla', ['stop', '--all'], options);
     removeTempDir(directory);
   });
@@ -105,8 +128,23 @@ export async function playPage(page: string): Promise<void> {
     return missingLines(expected, stdout).map((text) => `"${command}" does not print "${text}", but:\n${stdout}`);
   }
 
+  const showing = ({ shown }: Step) => terminals.filter(({ stdout }) => missingLines(shown, stdout).length === 0);
+  const quotedTerminals: BackgroundProcess[] = [];
   for (const step of stepsOf(page)) {
-    if (CHANGES_WITH_TIME.test(step.command)) await expect.poll(() => problemsOf(step), PATIENT).toEqual([]);
+    if (step.command === 'ottla stop') await endTerminals();
+    if (step.command.includes(OTHER_TERMINAL)) {
+      const terminal = new BackgroundProcess(
+        'script',
+        ['-qfec', `stty cols 200 rows 50; ${step.command}`, '/dev/null'],
+        options,
+      );
+      terminals.push(terminal);
+      await expect.poll(() => missingLines(step.shown, terminal.stdout), PATIENT).toEqual([]);
+    } else if (step.command === '') {
+      await expect.poll(() => showing(step).length, PATIENT).toBe(1);
+      expect(quotedTerminals, 'each block is from another terminal').not.toContain(showing(step)[0]);
+      quotedTerminals.push(...showing(step));
+    } else if (CHANGES_WITH_TIME.test(step.command)) await expect.poll(() => problemsOf(step), PATIENT).toEqual([]);
     else expect(await problemsOf(step)).toEqual([]);
     // A reader types the next command long after all brokers know a new topic.
     if (step.command.includes('--replica-assignment'))
