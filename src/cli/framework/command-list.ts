@@ -7,7 +7,7 @@ import type { Tool } from './tool.ts';
 /** The exports of a `command.ts`: one of ottla's own commands, or one of Kafka's tools. */
 export type CommandModule = { readonly command: CommandDeclaration } | { readonly tool: Tool };
 
-export interface NearestCommand {
+interface NearestCommand {
   readonly line: string;
   /** The typed options that the command lacks, and that the line leaves out. */
   readonly droppedFlags: readonly string[];

@@ -38,7 +38,7 @@ export class FilledTemplate {
   }
 
   get isComplete(): boolean {
-    return this.#slots.every((slot) => this.#values.has(slot));
+    return this.#slots.every((slot) => slot.isOptional || this.#values.has(slot));
   }
 
   get cost(): number {

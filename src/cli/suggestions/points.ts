@@ -25,7 +25,7 @@ export const POINTS = {
   unrequestedExample: -0.9,
   write: -0.3,
   rareCommand: -1,
-  unnamedLevel: -1,
+  unnamedLevel: -1.3,
   optionalArgument: -0.2,
   freeText: -0.1,
   sample: -0.1,

@@ -193,12 +193,15 @@ function templatesOf(command: Command, declaration: CommandDeclaration | Tool, r
       plain.deletes ||
       (plain.writes &&
         DELETES.test([purpose, ...example.stages.flatMap((stage) => stage.slots.map(({ flag }) => flag))].join(' ')));
-    const isOptional = ({ option, valueName }: Slot): boolean =>
-      !option && slots.some((slot) => slot.isOptional && slot.valueName === valueName);
-    const stages = example.stages.map((stage) => ({
-      ...stage,
-      slots: stage.slots.map((slot) => ({ ...slot, isOptional: isOptional(slot) })),
-    }));
+    // An example takes the optional arguments of its command, whether it shows them or not.
+    const optional = slots.filter(({ isOptional }) => isOptional);
+    const isShown = ({ option, valueName }: Slot): boolean =>
+      !option && optional.some((slot) => slot.valueName === valueName);
+    const stages = example.stages.map((stage) =>
+      stage.command === command
+        ? { ...stage, slots: [...optional, ...stage.slots.filter((slot) => !isShown(slot))] }
+        : stage,
+    );
     return {
       ...plain,
       ...example,

@@ -81,9 +81,9 @@ export function stemsOf(text: string): string[] {
 
 export const meansDeletion = (typed: string): boolean => DELETION.test(typed);
 
-/** True when two words have the same letters in another order. */
+/** True when two words have the same first letter, and the others in another order. */
 function isSwapped(typed: string, word: string): boolean {
-  return typed.length > 3 && [...typed].sort().join() === [...word].sort().join();
+  return typed.length > 3 && typed[0] === word[0] && [...typed].sort().join() === [...word].sort().join();
 }
 
 /** True when two words differ by one missing, added or changed letter after the first. */
