@@ -22,6 +22,7 @@ test('this machine gets the registry and the doctor, but not the web UI', async 
     const error = expect.stringContaining('Start the broker with --page');
     expect(await get('/_/hello')).toEqual({ status: 403, rejection: 'restricted', error });
     expect(await get('/topics')).toMatchObject({ status: 403, rejection: 'restricted' });
+    expect(await get('/_/cluster/health')).toMatchObject({ status: 403, rejection: 'restricted' });
     expect(await get('/no-such-path')).toMatchObject({ status: 403, rejection: 'restricted' });
     expect(await get('/subjects')).toEqual({ status: 200, json: [] });
     expect(await get('/_/doctor/groups/none')).toMatchObject({ status: 200 });

@@ -55,10 +55,17 @@ function healthProblem({ downBrokers: ids, hasController }: ClusterHealth): stri
   return `${plural(ids.length, 'Broker')} ${ids.join(', ')} down`;
 }
 
+/** Undefined when the server rejects the request, such as after a changed password. That says nothing about the brokers. */
+function loadHealth(): Promise<ClusterHealth | undefined> {
+  return request<ClusterHealth>('GET', HEALTH_PATH, undefined, HEALTH_TIMEOUT_MS).catch((error: Error) =>
+    Number(error.cause) < 500 ? undefined : Promise.reject(error),
+  );
+}
+
 /** The badge in the header while a broker is down. */
 function BrokerBadge({ isEmbedded }: Pick<ServerInfo, 'isEmbedded'>): JSX.Element {
   const { value: health, errorMessage } = useFetch(HEALTH_PATH, {
-    load: () => request<ClusterHealth>('GET', HEALTH_PATH, undefined, HEALTH_TIMEOUT_MS),
+    load: loadHealth,
     refreshMs: isEmbedded ? 2000 : 5000,
   });
   const problem =

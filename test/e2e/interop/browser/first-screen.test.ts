@@ -254,6 +254,18 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await page.getByRole('banner').getByRole('link', { name: 'Broker unreachable' }).waitFor();
     });
 
+    test('a broker that rejects the request of the header is not unreachable', async () => {
+      const page = await newPage();
+      let status = 503;
+      await page.route('**/_/cluster/health', (route) => route.fulfill({ status }));
+      await page.goto(`${broker.url}/topics`);
+      const badge = page.getByRole('banner').getByRole('link', { name: 'Broker unreachable' });
+      await badge.waitFor();
+      // A user has lost access, or an earlier release now runs on this port.
+      status = 403;
+      await badge.waitFor({ state: 'detached' });
+    });
+
     test('while faults are disabled, their screen has a URL but no tab', async () => {
       const page = await newPage();
       await page.route('**/_/hello', async (route) =>
