@@ -54,19 +54,15 @@ export async function listTopics(
     initialMetadata,
   );
   if (io.output === 'json') return { json: topics.map(topicOverviewJson) };
-  const inSyncCounts = new Map<string, number>();
-  for (const { topic } of io.terminal.stdout ? topics : [])
-    for (const { replicas, isr } of initialMetadata.topics.get(topic)?.partitions ?? [])
-      if (isr.length < replicas.length)
-        inSyncCounts.set(topic, Math.min(isr.length, inSyncCounts.get(topic) ?? Infinity));
-  const underReplicated = `Under-replicated: ${formatList([...inSyncCounts.keys()])}. REPLICAS shows how many are in sync.`;
-  const notes = joinMessages([
-    inSyncCounts.size > 0 ? paragraph(underReplicated) : '',
-    await topicNotes(session, topics),
-  ]);
+  const inSync = new Map<string, string>();
+  for (const { topic } of io.terminal.stdout ? topics : []) {
+    const [worst] = (initialMetadata.topics.get(topic)?.partitions ?? [])
+      .filter(({ replicas, isr }) => isr.length < replicas.length)
+      .sort((a, b) => a.isr.length - b.isr.length);
+    if (worst !== undefined) inSync.set(topic, `${worst.isr.length} of ${worst.replicas.length}`);
+  }
+  const underReplicated = `Under-replicated: ${formatList([...inSync.keys()])}. REPLICAS shows how many are in sync.`;
+  const notes = joinMessages([inSync.size > 0 ? paragraph(underReplicated) : '', await topicNotes(session, topics)]);
   if (topics.length === 0) io.stderr.write(hintText`${await noTopicsMessage(admin, io.name, io)}\n`);
-  return {
-    view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io), inSyncCounts)),
-    notes: () => notes,
-  };
+  return { view: () => (topics.length === 0 ? '' : overviewTable(topics, widthOf(io), inSync)), notes: () => notes };
 }

@@ -66,19 +66,19 @@ function fittedGroupsText(overview: TopicOverview, width: number): string {
 
 /**
  * @param columns the terminal width; undefined for a pipe, whose set of columns is kept stable for scripts
- * @param inSyncCounts the size of the smallest ISR of each under-replicated topic
+ * @param inSync a text such as `2 of 3` for each under-replicated topic
  */
 export function overviewTable(
   topics: readonly TopicOverview[],
   columns?: number,
-  inSyncCounts?: ReadonlyMap<string, number>,
+  inSync?: ReadonlyMap<string, string>,
 ): Promise<string> {
   const isTerminal = columns !== undefined;
   const hasLag = topics.some(({ readBy }) => readBy.some(({ lag }) => lag));
-  const replicasCell = ({ topic, replicationFactor }: TopicOverview): Cell =>
-    inSyncCounts?.has(topic)
-      ? { text: `${inSyncCounts.get(topic)} of ${replicationFactor}`, colour: 'yellow' }
-      : String(replicationFactor);
+  const replicasCell = ({ topic, replicationFactor }: TopicOverview): Cell => {
+    const text = inSync?.get(topic);
+    return text === undefined ? String(replicationFactor) : { text, colour: 'yellow' };
+  };
   const head = [
     { title: 'Topic' },
     { title: 'Partitions' },

@@ -2,6 +2,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { candidatesFor } from '../../../../src/cli/ottla/completion/candidates.ts';
+import { alterPartitionReassignments } from '../../../../src/client/admin/topics/partitions.ts';
+import { KafkaClient } from '../../../../src/client/index.ts';
 import { testClusters } from '../../../admin/operations/harness.ts';
 import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { sharedSetup } from '../../../support/shared-setup.ts';
@@ -122,6 +124,17 @@ test("brokers names the quorum's leader, and lists an offline broker that has re
   const topics = stripVTControlCharacters((await ottla('topics', { ...atCluster, terminal: true })).stdout);
   expect(topics).toMatch(/^pair +1 +2 +0 .*\nspread +3 +2 of 3 +0 .*\nUnder-replicated: spread\./m);
   expect(await ottla('topics', atCluster)).toMatchObject({ stdout: expect.not.stringContaining(' of '), stderr: '' });
+
+  // The partitions of a topic have different numbers of replicas during a reassignment.
+  await ottla('kafka-topics --create --topic moving --replica-assignment 1:2,1:2', atCluster);
+  const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', cluster.address]]));
+  const moves = [{ topic: 'moving', partition: 1, replicas: [1, 2, 3] }];
+  await alterPartitionReassignments(client, moves).finally(() => client.close());
+  const { stdout } = await until('the reassignment has started', async () => {
+    const result = await ottla('topics', { ...atCluster, terminal: true });
+    return /moving.* of /.test(result.stdout) && result;
+  });
+  expect(stripVTControlCharacters(stdout)).toMatch(/^moving +2 +2 of 3 /m);
 }, 120_000);
 
 test('a terminal counts internal partitions apart, and a pipe and JSON count all', async () => {
