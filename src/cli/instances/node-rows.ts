@@ -8,7 +8,7 @@ import { recoveryCommand } from '../../local/cluster/faults/recovery-command.ts'
 import { isBroker } from '../../local/cluster/layout.ts';
 import { type ClusterStatus, clusterStatus, type NodeStatus } from '../../local/cluster/status.ts';
 import type { CommandContext } from '../framework/context.ts';
-import type { NodeRow } from '../terminal/node-table.ts';
+import { type NodeRow, rowCounts } from '../terminal/node-table.ts';
 import { managedClusterOf } from './cluster-access.ts';
 
 /** `diskTrouble` is the kind of disk failure; `cutOffFrom` lists the nodes on the other side of a network partition. */
@@ -22,11 +22,6 @@ export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): 
   const { node, pid, metadataLag, isActiveController } = status;
   const { id, roles, rack } = node;
   const address = `${node.host}:${node.port ?? node.controllerPort}`;
-  const countsOf = (counts: NodeStatus['internal']) => ({
-    leads: counts.partitionsLed,
-    follows: counts.partitionsFollowed,
-    outOfSync: counts.partitionsOutOfSync,
-  });
   return {
     id,
     roles,
@@ -36,7 +31,7 @@ export function nodeRow(status: NodeStatus, hasCounts = isBroker(status.node)): 
     pid,
     state: stateOf(status),
     metadataLag,
-    ...(hasCounts && { ...countsOf(status), internal: countsOf(status.internal) }),
+    ...(hasCounts && rowCounts(status)),
   };
 }
 

@@ -1,4 +1,5 @@
 /** The table of nodes that every command prints on a terminal. */
+import type { ReplicaCounts, WithInternal } from '../../admin/inspect/replica-counter.ts';
 import { pluralize } from '../../common/base/text/counts.ts';
 import { wrapText } from '../framework/message-layout.ts';
 import type { TableColumn } from './table-width.ts';
@@ -7,7 +8,16 @@ import { type Cell, terminalTable } from './terminal.ts';
 type Known<T> = T | null | undefined;
 
 /** The partitions that a broker leads, follows, and has an out-of-sync replica of. */
-export type ReplicaCounts = Readonly<Record<'leads' | 'follows' | 'outOfSync', number>>;
+export type RowCounts = Readonly<Record<'leads' | 'follows' | 'outOfSync', number>>;
+
+export function rowCounts(counts: WithInternal<ReplicaCounts>): WithInternal<RowCounts> {
+  const rename = (it: ReplicaCounts) => ({
+    leads: it.partitionsLed,
+    follows: it.partitionsFollowed,
+    outOfSync: it.partitionsOutOfSync,
+  });
+  return { ...rename(counts), internal: rename(counts.internal) };
+}
 
 export interface NodeRow {
   readonly id: Known<number>;
@@ -22,7 +32,7 @@ export interface NodeRow {
   readonly follows?: Known<number>;
   readonly outOfSync?: Known<number>;
   /** The part of these counts that belongs to internal topics. */
-  readonly internal?: Known<ReplicaCounts>;
+  readonly internal?: Known<RowCounts>;
   readonly metadataLag?: Known<number>;
   readonly pid?: Known<number>;
 }
@@ -36,11 +46,11 @@ function stateCell({ state }: NodeRow): Cell {
   return { text: state, colour: state === 'running' ? 'green' : isDown ? 'red' : 'yellow' };
 }
 
-const userCount = (field: keyof ReplicaCounts) => (node: NodeRow) =>
+const userCount = (field: keyof RowCounts) => (node: NodeRow) =>
   node[field] && node[field] - (node.internal?.[field] ?? 0);
 
 function internalNote(nodes: readonly NodeRow[]): string {
-  const total = (field: keyof ReplicaCounts) => nodes.reduce((sum, { internal }) => sum + (internal?.[field] ?? 0), 0);
+  const total = (field: keyof RowCounts) => nodes.reduce((sum, { internal }) => sum + (internal?.[field] ?? 0), 0);
   if (total('leads') + total('follows') === 0) return '';
   const followers = total('follows') > 0 ? ` and ${pluralize(total('follows'), 'follower')}` : '';
   const outOfSync = total('outOfSync') > 0 ? ` (${total('outOfSync')} out of sync)` : '';

@@ -1,14 +1,18 @@
 import { diskProblem, toLogDirInfo } from '../../admin/inspect/problems/cluster-health.ts';
+import {
+  type PartitionTotals,
+  ReplicaCounter,
+  type ReplicaCounts,
+  type WithInternal,
+} from '../../admin/inspect/replica-counter.ts';
+import { readTopics } from '../../admin/inspect/topics.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeLogDirsOnConnection } from '../../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../../client/admin/cluster/quorum.ts';
-import { describeTopics, type TopicDescription } from '../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { successfulResults } from '../../client/results.ts';
 import type { Timer } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
-import { getOrInsert } from '../../common/base/get-or-insert.ts';
 import { KafkaError } from '../../common/base/kafka-error.ts';
 import { isSecretProperty } from '../../common/base/text/secret-names.ts';
 import type { Cluster } from './cluster.ts';
@@ -25,23 +29,8 @@ const GRACE_MS = 1000;
 /** The status `problem` when DescribeQuorum times out: brokers hold the request while they know no quorum leader. */
 export const NO_RESPONSE = 'there was no response in time';
 
-interface ReplicaCounts {
-  partitionsLed: number;
-  partitionsFollowed: number;
-  /** The partitions that have an out-of-sync replica on this node. */
-  partitionsOutOfSync: number;
-}
-
-interface PartitionTotals {
-  topics: number;
-  partitions: number;
-  /** The partitions that have a leader and a replica out of sync, as in Kafka's metric. */
-  underReplicated: number;
-  withoutLeader: number;
-}
-
 /** A node as `ottla cluster status` shows it. */
-export interface NodeStatus extends Readonly<ReplicaCounts> {
+export interface NodeStatus extends Readonly<WithInternal<ReplicaCounts>> {
   readonly node: NodeSpec;
   readonly state: NodeState;
   readonly pid: number | undefined;
@@ -50,22 +39,18 @@ export interface NodeStatus extends Readonly<ReplicaCounts> {
   /** Set when the broker reports a full or failed log directory. */
   readonly diskTrouble?: 'full' | 'failed' | undefined;
   readonly isActiveController: boolean;
-  /** The part of the partition counts that belongs to internal topics. */
-  readonly internal: ReplicaCounts;
   /** The number of metadata records that the node lacks; undefined when the leader does not report it. */
   readonly metadataLag: number | undefined;
   /** The nodes from which a network partition separates this one. */
   readonly cutOffFrom: readonly number[];
 }
 
-export interface ClusterStatus extends Readonly<PartitionTotals> {
+export interface ClusterStatus extends Readonly<WithInternal<PartitionTotals>> {
   readonly clusterId: string;
   readonly nodes: readonly NodeStatus[];
   /** The leader of the quorum and its epoch; -1 when unknown. */
   readonly activeController: number;
   readonly controllerEpoch: number;
-  /** The part of the totals that belongs to internal topics. */
-  readonly internal: PartitionTotals;
   /** Why some values are unknown; set when no broker that knows an active controller responded. */
   readonly problem: string | undefined;
   /** Running brokers that did not respond, or that know no active controller or only a former one. */
@@ -143,27 +128,18 @@ function byFreshness(a: BrokerView, b: BrokerView): number {
   );
 }
 
-interface ReplicaStats {
-  readonly counts: Map<number, ReplicaCounts>;
-  readonly totals: PartitionTotals;
-}
-
-type TopicStats = Readonly<Record<'all' | 'internal', ReplicaStats>>;
-
-const NO_REPLICAS: ReplicaCounts = { partitionsLed: 0, partitionsFollowed: 0, partitionsOutOfSync: 0 };
-const NO_TOPICS: TopicStats = { all: replicaStatsOf([]), internal: replicaStatsOf([]) };
-
 async function fetchReplicaStats(
   cluster: Cluster,
   { node, unfenced }: BrokerView,
   timeoutMs: number,
-): Promise<TopicStats> {
-  if (unfenced === undefined) return NO_TOPICS;
+): Promise<ReplicaCounter> {
+  if (unfenced === undefined) return new ReplicaCounter();
   const client = await nodeAdminClient(cluster, node, timeoutMs);
   return countReplicas(client).finally(() => client.close());
 }
 
-interface ClusterView extends TopicStats {
+interface ClusterView {
+  readonly counter: ReplicaCounter;
   readonly views: readonly BrokerView[];
   readonly freshest: BrokerView | undefined;
   readonly problem: string | undefined;
@@ -181,14 +157,14 @@ async function fetchClusterView(cluster: Cluster, alive: readonly NodeSpec[], ti
       return {
         ...summary,
         freshest: view,
-        ...(await fetchReplicaStats(cluster, view, timeoutMs)),
+        counter: await fetchReplicaStats(cluster, view, timeoutMs),
         problem: view.problem,
       };
     } catch (error) {
       problem ??= problemOf(error);
     }
   }
-  return { ...summary, ...NO_TOPICS, problem };
+  return { ...summary, counter: new ReplicaCounter(), problem };
 }
 
 /**
@@ -204,11 +180,7 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
   );
   // Without a majority there is no election to wait for.
   const effectiveTimeoutMs = 2 * present > voters ? timeoutMs : Math.min(timeoutMs, GRACE_MS);
-  const { views, freshest, all, internal, problem, unaware } = await fetchClusterView(
-    cluster,
-    alive,
-    effectiveTimeoutMs,
-  );
+  const { views, freshest, counter, problem, unaware } = await fetchClusterView(cluster, alive, effectiveTimeoutMs);
   const { unfenced, quorum } = freshest ?? { unfenced: undefined, quorum: undefined };
   const logEndOffsets = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),
@@ -222,15 +194,14 @@ export async function clusterStatus(cluster: Cluster, timeoutMs = CONTROLLER_TIM
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
       diskTrouble: views.find((view) => view.node.id === node.id)?.diskTrouble,
       isActiveController: quorum?.leaderId === node.id,
-      ...(all.counts.get(node.id) ?? NO_REPLICAS),
-      internal: internal.counts.get(node.id) ?? NO_REPLICAS,
+      ...counter.ofNode(node.id),
       metadataLag: end === undefined || leaderEnd === undefined ? undefined : Math.max(0, leaderEnd - end),
       cutOffFrom: cluster.isolatedFrom(node.id),
     };
   });
   const controllerEpoch = quorum?.leaderEpoch ?? -1;
   const activeController = quorum?.leaderId ?? -1;
-  const totals = { ...all.totals, internal: internal.totals };
+  const { totals } = counter;
   return { clusterId: cluster.spec.clusterId, nodes, activeController, controllerEpoch, ...totals, problem, unaware };
 }
 
@@ -258,27 +229,9 @@ export function withCurrentProcessStates(status: ClusterStatus, cluster: Cluster
   return { ...status, nodes };
 }
 
-function replicaStatsOf(topics: readonly TopicDescription[]): ReplicaStats {
-  const counts: ReplicaStats['counts'] = new Map();
-  const totals = { topics: topics.length, partitions: 0, underReplicated: 0, withoutLeader: 0 };
-  for (const { leader, replicas, isr } of topics.flatMap(({ partitions }) => partitions)) {
-    totals.partitions++;
-    if (leader === null) totals.withoutLeader++;
-    else if (isr.length < replicas.length) totals.underReplicated++;
-    for (const { id } of replicas) {
-      const count = getOrInsert(counts, id, () => ({ ...NO_REPLICAS }));
-      if (id === leader?.id) count.partitionsLed++;
-      else count.partitionsFollowed++;
-      if (!isr.some((node) => node.id === id)) count.partitionsOutOfSync++;
-    }
-  }
-  return { counts, totals };
-}
-
-export async function countReplicas(client: KafkaClient): Promise<TopicStats> {
+export async function countReplicas(client: KafkaClient): Promise<ReplicaCounter> {
+  const counter = new ReplicaCounter();
   const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
-  const topics = [...successfulResults(await describeTopics(client, names)).values()];
-  const all = replicaStatsOf(topics);
-  all.totals.topics = names.length;
-  return { all, internal: replicaStatsOf(topics.filter(({ isInternal }) => isInternal)) };
+  for (const [name, { partitions }] of await readTopics(client, names)) counter.addTopic(name, partitions);
+  return counter;
 }

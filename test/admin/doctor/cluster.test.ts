@@ -40,7 +40,7 @@ test('a stopped broker is reported with its effects on replicas, producers with 
   const missing = await findingOf('broker-missing', examine);
   expect(missing).toMatchObject({ severity: 'warning', about: { node: 3 } });
   expect(missing.sentence).toMatch(/^Broker 3 is offline: [23] partitions are under-replicated\./);
-  const { totals } = (await countReplicas(client)).all;
+  const { totals } = await countReplicas(client);
   expect(missing.sentence, 'the status counts as the doctor does').toContain(`: ${totals.underReplicated} partitions`);
   const findings = await examine();
   const strict = findings.find(({ rule, about }) => rule === 'too-few-in-sync' && about.topic === 'strict');

@@ -1,4 +1,4 @@
-import type { PartitionInfo } from '../../../admin/inspect/topics.ts';
+import { ReplicaCounter } from '../../../admin/inspect/replica-counter.ts';
 import { withPermissionHint } from '../../../admin/operations/outcome.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../../../client/admin/cluster/quorum.ts';
@@ -9,7 +9,7 @@ import { safeLine } from '../../../common/base/text/escape.ts';
 import { localInstances, RUNNING } from '../../../instances/instances.ts';
 import { aclsMayHideTopics } from '../../connection/security/hidden-topics.ts';
 import { warn } from '../../framework/warnings.ts';
-import { type NodeRow, nodeTable, type ReplicaCounts } from '../../terminal/node-table.ts';
+import { type NodeRow, nodeTable, type RowCounts, rowCounts } from '../../terminal/node-table.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 import type { AdminSession } from './session.ts';
 import { paragraph } from './status.ts';
@@ -30,7 +30,7 @@ interface Broker {
   /** The number of its follower replicas. */
   readonly follows: number | null;
   /** The partitions of internal topics, which `leads` and `follows` include. */
-  readonly internal: ReplicaCounts;
+  readonly internal: RowCounts;
   /** True when ACLs may hide topics, whose partitions are then not counted. */
   readonly isPartial: boolean;
 }
@@ -44,12 +44,6 @@ function activeController({ admin }: AdminSession, quorum: QuorumInfo | KafkaErr
     return withPermissionHint(quorum, 'Describe on the cluster').message.replace(/\.$/, '');
   const id = quorum instanceof KafkaError ? admin.metadata.controllerId : quorum.leaderId;
   return id < 0 ? 'none is elected' : id;
-}
-
-function countsOf(id: number, partitions: readonly PartitionInfo[]): ReplicaCounts {
-  const hosted = partitions.filter(({ replicas }) => replicas.includes(id));
-  const leads = hosted.filter(({ leader }) => leader === id).length;
-  return { leads, follows: hosted.length - leads, outOfSync: hosted.filter(({ isr }) => !isr.includes(id)).length };
 }
 
 function pipedCells({ id, address, rack, status, isController, leads, follows }: Broker): string[] {
@@ -100,15 +94,14 @@ export async function listBrokers(session: AdminSession) {
   ]);
   const controller = activeController(session, quorum);
   const nodes = new Map([...(registered?.nodes ?? []).map((node) => [node.id, node] as const), ...online]);
-  const topics = [...initialMetadata.topics.values()];
-  const partitions = topics.flatMap((topic) => topic.partitions);
-  const internalPartitions = topics.flatMap((topic) => (topic.isInternal ? topic.partitions : []));
-  const ids = [...new Set([...nodes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])].sort((a, b) => a - b);
+  const counter = new ReplicaCounter();
+  for (const { name, partitions } of initialMetadata.topics.values()) counter.addTopic(name, partitions);
+  const ids = [...new Set([...nodes.keys(), ...counter.byNode.keys()])].sort((a, b) => a - b);
   const controllerId = typeof controller === 'number' ? controller : null;
-  const isHidden = isPartial && partitions.length === 0;
+  const isHidden = isPartial && counter.totals.partitions === 0;
   const json = ids.map((id): Broker => {
     const node = nodes.get(id);
-    const { leads, follows } = countsOf(id, partitions);
+    const { leads, follows, internal } = rowCounts(counter.ofNode(id));
     return {
       id,
       address: node === undefined ? null : hostAndPort(node.host, node.port),
@@ -119,7 +112,7 @@ export async function listBrokers(session: AdminSession) {
       leads: isHidden ? null : leads,
       follows: isHidden ? null : follows,
       isPartial,
-      internal: countsOf(id, internalPartitions),
+      internal,
     };
   });
   if (controllerId === null) warn(io, safeLine(`the active controller is unknown: ${controller}.`));
@@ -133,7 +126,7 @@ export async function listBrokers(session: AdminSession) {
   const rows = json.map(
     (broker): NodeRow => ({
       ...nodeRow(broker, quorum),
-      outOfSync: isHidden ? null : countsOf(broker.id, partitions).outOfSync,
+      outOfSync: isHidden ? null : counter.ofNode(broker.id).partitionsOutOfSync,
     }),
   );
   return {

@@ -1,15 +1,15 @@
+import { type PartitionTotals, ReplicaCounter } from '../../../admin/inspect/replica-counter.ts';
+import { type PartitionInfo, readTopics } from '../../../admin/inspect/topics.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../../client/admin/cluster/quorum.ts';
-import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { AuthorizedOperations } from '../../../client/diagnostics/authorized-operations.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { TimeSlicer } from '../../../common/base/async/time-slicer.ts';
-import { getOrInsert } from '../../../common/base/get-or-insert.ts';
 import { isInternalTopic } from '../../../common/base/internal-topics.ts';
 import { KafkaError } from '../../../common/base/kafka-error.ts';
 import type { MetadataReader } from '../../../server/metadata/metadata-image.ts';
-import type { ClusterOverview, NodeSummary, PartitionCounts, ReplicaCounts } from '../api.ts';
+import type { ClusterOverview, NodeSummary, PartitionCounts } from '../api.ts';
 
 const MAX_PARTITIONS = 200;
 
@@ -30,58 +30,35 @@ function topCandidates(candidates: Candidate[]): Candidate[] {
   return candidates.sort((a, b) => a.rank - b.rank || a.row.partition - b.row.partition).slice(0, MAX_PARTITIONS);
 }
 
-/** Counts topics, partitions, and the replicas on each node. */
-class Counter {
-  readonly totals: PartitionCounts = { topicCount: 0, partitionCount: 0, underReplicated: 0, offline: 0 };
-  readonly byNode = new Map<number, ReplicaCounts>();
-
-  add(partitions: readonly PartitionRow[]): void {
-    this.totals.topicCount++;
-    for (const { leader, replicas, isr } of partitions) {
-      this.totals.partitionCount++;
-      if (leader < 0) this.totals.offline++;
-      else if (isr.length < replicas.length) this.totals.underReplicated++;
-      for (const id of replicas) {
-        const counts = this.ofNode(id);
-        counts[id === leader ? 'partitionsLed' : 'partitionsFollowed']++;
-        if (!isr.includes(id)) counts.partitionsOutOfSync++;
-      }
-    }
-  }
-
-  ofNode(id: number): ReplicaCounts {
-    return getOrInsert(this.byNode, id, () => ({ partitionsLed: 0, partitionsFollowed: 0, partitionsOutOfSync: 0 }));
-  }
+function countsOf({ topics, partitions, underReplicated, withoutLeader }: PartitionTotals): PartitionCounts {
+  return { topicCount: topics, partitionCount: partitions, underReplicated, offline: withoutLeader };
 }
 
-/** Counts replicas and selects the partitions to show, in one pass. */
+/** Counts replicas and selects the partitions to show. */
 class PartitionSummary {
-  readonly all = new Counter();
-  readonly #internal = new Counter();
+  readonly counter = new ReplicaCounter();
   #candidates: Candidate[] = [];
 
-  addTopic(name: string, partitions: readonly PartitionRow[]): void {
-    const isInternal = isInternalTopic(name);
-    for (const [index, row] of partitions.entries()) {
-      const rank = (row.leader < 0 ? 0 : row.isr.length < row.replicas.length ? 2 : 4) + Number(isInternal);
-      this.#candidates.push({ rank, order: this.all.totals.partitionCount + index, row });
+  addTopic(topic: string, partitions: readonly PartitionInfo[]): void {
+    for (const [partition, { leader, replicas, isr }] of partitions.entries()) {
+      const rank = (leader < 0 ? 0 : isr.length < replicas.length ? 2 : 4) + Number(isInternalTopic(topic));
+      const row = { topic, partition, leader, replicas, isr };
+      this.#candidates.push({ rank, order: this.counter.totals.partitions + partition, row });
       if (this.#candidates.length >= 2 * MAX_PARTITIONS) this.#candidates = topCandidates(this.#candidates);
     }
-    this.all.add(partitions);
-    if (isInternal) this.#internal.add(partitions);
+    this.counter.addTopic(topic, partitions);
   }
 
   view(position: MetadataPosition, nodes: readonly NodeInfo[]): ClusterOverview {
     return {
       ...position,
-      ...this.all.totals,
-      internal: this.#internal.totals,
+      ...countsOf(this.counter.totals),
+      internal: countsOf(this.counter.totals.internal),
       nodes: nodes
         .map((node) => ({
           ...node,
           isActiveController: node.id === position.activeController,
-          ...this.all.ofNode(node.id),
-          internal: this.#internal.ofNode(node.id),
+          ...this.counter.ofNode(node.id),
           process: null,
           // The URL of the node's web UI; `withProcesses` sets it.
           page: null,
@@ -103,14 +80,7 @@ export async function viewOfImage(
 ): Promise<ClusterOverview> {
   const summary = new PartitionSummary();
   for (const { name, partitions } of image.topics()) {
-    const rows = partitions.map(({ leader, replicas, isr }, partition) => ({
-      topic: name,
-      partition,
-      leader,
-      replicas,
-      isr,
-    }));
-    summary.addTopic(name, rows);
+    summary.addTopic(name, partitions);
     if (timeSlicer.shouldYield) await timeSlicer.yieldToEventLoop();
   }
   const nodes = new Map<number, NodeInfo>();
@@ -143,29 +113,22 @@ export async function viewFromAdminClient(
   ]);
   const summary = new PartitionSummary();
   const names = topics.map(({ name }) => name);
-  for (const topic of (await describeTopics(client, names)).values()) {
-    if (topic instanceof KafkaError) continue;
-    const rows = topic.partitions.map(({ partition, leader, replicas, isr }) => {
-      const ids = { replicas: replicas.map(({ id }) => id), isr: isr.map(({ id }) => id) };
-      return { topic: topic.name, partition, leader: leader?.id ?? -1, ...ids };
-    });
-    summary.addTopic(topic.name, rows);
-  }
+  for (const [name, { partitions }] of await readTopics(client, names)) summary.addTopic(name, partitions);
   const voters = new Set(quorum?.voters.map(({ replicaId }) => replicaId));
   const nodes = cluster.nodes.map(({ id, host, port, rack, isFenced }): NodeInfo => {
     const state = isFenced ? 'fenced' : 'running';
     return { id, address: `${host}:${port}`, rack: rack ?? null, isBroker: true, isController: voters.has(id), state };
   });
-  for (const id of new Set([...voters, ...summary.all.byNode.keys()])) {
+  for (const id of new Set([...voters, ...summary.counter.byNode.keys()])) {
     if (nodes.some((node) => node.id === id)) continue;
     // Kafka before 4.0 omits fenced brokers, but their replicas name them.
-    const isBroker = summary.all.byNode.has(id);
+    const isBroker = summary.counter.byNode.has(id);
     const state = isBroker ? 'fenced' : 'unknown';
     nodes.push({ id, address: '', rack: null, isBroker, isController: voters.has(id), state });
   }
   const activeController = quorum?.leaderId ?? cluster.controller?.id ?? -1;
   const position = { offset: null, timeMs: null, activeController, controllerEpoch: quorum?.leaderEpoch ?? null };
-  return { ...summary.view(position, nodes), topicCount: topics.length };
+  return summary.view(position, nodes);
 }
 
 async function withFencedBrokers(client: KafkaClient) {

@@ -139,6 +139,8 @@ test("brokers names the quorum's leader, and lists an offline broker that has re
 
 test('a terminal counts internal partitions apart, and a pipe and JSON count all', async () => {
   await ottla('groups reset billing --create -t orders --to start -y');
+  // Kafka does not flag it as internal, but the web UI counts it apart, too.
+  await ottla('topics create _schemas');
   const [{ leads, internal }] = await json('brokers');
   expect(internal).toEqual({ leads: leads - 2, follows: 0, outOfSync: 0 });
   expect((await ottla('brokers')).stdout).toMatch(new RegExp(` ${leads} +0\n$`));
