@@ -160,3 +160,11 @@ test('an empty write, which only checks for a reader, leaves the status line', a
   await stdout.drained();
   expect(String(tty.read())).toBe(`${CLEAR_LINE}Waiting`);
 });
+
+test('a status line on a shared terminal fills its row, and leaves an empty one', () => {
+  const tty = Object.assign(new PassThrough(), { isTTY: true, columns: 10 });
+  const show = statusLine(tty, [], () => true);
+  show('Waiting');
+  show('');
+  expect(String(tty.read())).toBe(`${CLEAR_LINE}Waiting   ${CLEAR_LINE}`);
+});

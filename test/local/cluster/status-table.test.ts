@@ -118,3 +118,9 @@ test('a terminal counts internal partitions apart, with their problems, and a pi
     / 11 +22 +4 .*\n2 topics, 33 partitions, 12 under-replicated, 0 w/,
   );
 });
+
+test('internal partitions without a leader are still mentioned', async () => {
+  const internal = { partitionsLed: 0, partitionsFollowed: 1, partitionsOutOfSync: 0 };
+  const status = { ...STATUS, nodes: STATUS.nodes.map((node) => ({ ...node, internal })) };
+  expect(plain(await statusTable(status, new Window(200)))).toContain('another 0 leaders and 3 followers.\n');
+});

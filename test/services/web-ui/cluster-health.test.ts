@@ -49,4 +49,9 @@ test('a stopped broker is down until it is removed; `ottla ui` also finds one th
   const stream = await EventReader.open(`${external}/_/cluster/live`);
   const view = await stream.next<ClusterOverview>('cluster').finally(() => stream.close());
   expect(view.nodes.map(({ state }) => state)).toEqual(['running', 'fenced']);
+  expect(view.nodes.map(({ partitionsOutOfSync }) => partitionsOutOfSync)).toEqual([0, 1]);
+
+  expect((await fetch(`${embedded}/_/topics/orders`, { method: 'DELETE' })).status).toBe(200);
+  await fetch(`${external}/_/doctor?now`);
+  await untilDown(external);
 });

@@ -102,9 +102,9 @@ export class CommitRateTracker {
   }
 }
 
-/** The partitions of each member; undefined unless there are a few. */
-function assignmentsOf(partitions: readonly GroupPartitionInfo[]): FlowEdge['assignments'] {
-  const assigned = partitions.filter(({ member }) => member !== undefined);
+/** The partitions of each member; undefined unless there are a few. The members of a share group own none. */
+export function assignmentsOf(groupType: string, partitions: readonly GroupPartitionInfo[]): FlowEdge['assignments'] {
+  const assigned = groupType === 'share' ? [] : partitions.filter(({ member }) => member !== undefined);
   if (assigned.length < 2 || assigned.length > MAX_LABELLED_PARTITIONS) return undefined;
   assigned.sort((a, b) => a.partition - b.partition);
   const byMember = groupBy(assigned, ({ member }) => member?.memberId);
@@ -155,9 +155,7 @@ export class LagMonitor {
         key,
         () => this.#progress.get(key) ?? new CommitRateTracker(recordCounterOf(this.#context)),
       );
-      // The members of a share group do not own partitions.
-      const assignments = groupType === 'share' ? undefined : assignmentsOf(partitions);
-      return { ...tracker.sample(topic, partitions, nowMs), assignments };
+      return { ...tracker.sample(topic, partitions, nowMs), assignments: assignmentsOf(groupType, partitions) };
     });
     return {
       groupId,

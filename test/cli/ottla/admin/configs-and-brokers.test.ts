@@ -127,14 +127,18 @@ test("brokers names the quorum's leader, and lists an offline broker that has re
 
   // The partitions of a topic have different numbers of replicas during a reassignment.
   await ottla('kafka-topics --create --topic moving --replica-assignment 1:2,1:2', atCluster);
+  await ottla('kafka-topics --create --topic uneven --replica-assignment 1:2,1:3', atCluster);
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', cluster.address]]));
-  const moves = [{ topic: 'moving', partition: 1, replicas: [1, 2, 3] }];
+  const moves = [
+    { topic: 'moving', partition: 1, replicas: [1, 2, 3] },
+    { topic: 'uneven', partition: 0, replicas: [1, 2, 3] },
+  ];
   await alterPartitionReassignments(client, moves).finally(() => client.close());
   const { stdout } = await until('the reassignment has started', async () => {
     const result = await ottla('topics', { ...atCluster, terminal: true });
     return /moving.* of /.test(result.stdout) && result;
   });
-  expect(stripVTControlCharacters(stdout)).toMatch(/^moving +2 +2 of 3 /m);
+  expect(stripVTControlCharacters(stdout)).toMatch(/^moving +2 +2 of 3 .*^uneven +2 +1 of 2 /ms);
 }, 120_000);
 
 test('a terminal counts internal partitions apart, and a pipe and JSON count all', async () => {

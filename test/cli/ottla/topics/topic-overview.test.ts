@@ -62,6 +62,15 @@ describe('the overview', () => {
     expect(table.split('\n')[1]?.split(/ {2,}/)).toEqual(['orders', '2', '1', '5', '0 B', '7 days', expected]);
   });
 
+  test.each([
+    [{ readBy: [{ group: 'order-fulfilment', lag: 0, isLagPartial: true }] }, 'orde…ent (lag 0 or more)'],
+    [{ readBy: [], unavailable: { groups: 'timeout' } }, 'unknown'],
+  ])('a narrow groups column does not hide what is unknown: %j', async (fields, expected) => {
+    const [topic] = JSON.parse((await bench.run(topics, ['orders', '--json'])).stdout);
+    const lagging = { ...topic, readBy: [{ group: 'audit', lag: 1 }] };
+    expect(await overviewTable([{ ...topic, ...fields }, lagging], 72)).toContain(`  ${expected}\n`);
+  });
+
   test('shows one topic, and reports a missing one', async () => {
     const { stdout } = await bench.run(topics, ['orders', '--output', 'json']);
     expect(JSON.parse(stdout)).toMatchObject([
