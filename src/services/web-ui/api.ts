@@ -6,7 +6,7 @@
 
 import type { ExplainedDeliveries, Finding } from '../../admin/doctor/types.ts';
 import type { ConsumptionCounts } from '../../admin/inspect/consumption-types.ts';
-import type { ReplicaCounts, WithInternal } from '../../admin/inspect/replica-counter.ts';
+import type { ReplicaCounts } from '../../admin/inspect/replica-counter.ts';
 import type { GroupStatus } from '../../admin/inspect/status/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
@@ -392,7 +392,7 @@ export interface ClusterHealth {
 
 export type PartitionCounts = Record<'topicCount' | 'partitionCount' | 'underReplicated' | 'offline', number>;
 
-export interface NodeSummary extends Readonly<WithInternal<ReplicaCounts>> {
+export interface NodeSummary extends Readonly<ReplicaCounts> {
   readonly id: number;
   readonly address: string;
   readonly rack: string | null;
@@ -402,6 +402,8 @@ export interface NodeSummary extends Readonly<WithInternal<ReplicaCounts>> {
   readonly isActiveController: boolean;
   /** `fenced`: registered, but considered dead. */
   readonly state: 'running' | 'fenced' | 'unknown';
+  /** The part of its replica counts that belongs to internal topics. */
+  readonly internal?: Readonly<ReplicaCounts>;
   /** The process, when `ottla cluster` started it. `cutOffFrom` lists the peers that it is partitioned from. */
   readonly process: { readonly state: 'running' | 'paused' | 'stopped'; readonly cutOffFrom: readonly number[] } | null;
   /** The address of the web UI on this node; null when it is unknown. */
@@ -412,13 +414,15 @@ export interface NodeSummary extends Readonly<WithInternal<ReplicaCounts>> {
  * Event `cluster` of GET /_/cluster/live; also the response to GET /_/cluster/at?offset=N (the metadata at an earlier
  * offset).
  */
-export interface ClusterOverview extends Readonly<WithInternal<PartitionCounts>> {
+export interface ClusterOverview extends Readonly<PartitionCounts> {
   /** The offset of the last metadata record that is included; null when the web UI is not embedded in a broker. */
   readonly offset: number | null;
   readonly timeMs: number | null;
   readonly activeController: number;
   readonly controllerEpoch: number | null;
   readonly nodes: readonly NodeSummary[];
+  /** The part of the counts that belongs to internal topics. */
+  readonly internal?: Readonly<PartitionCounts>;
   /** At most 200 partitions: first those with a problem, then those of ordinary topics. */
   readonly partitions: readonly {
     readonly topic: string;

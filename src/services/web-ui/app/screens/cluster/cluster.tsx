@@ -80,7 +80,7 @@ function Summary({
   );
   const role = nodes.some(({ id, isBroker }) => id === activeController && isBroker) ? 'Broker' : 'Controller';
   const count = (name: keyof PartitionCounts): JSX.Element => {
-    const internal = view.internal[name];
+    const internal = view.internal?.[name] ?? 0;
     return (
       <>
         {formatCount(view[name] - internal)}

@@ -15,8 +15,8 @@ const MAX_PARTITIONS_PER_TOPIC = 32;
 const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
 
 /** A node's replicas, without those of internal topics. */
-export const userReplicaCount = (node: NodeSummary, name: keyof NodeSummary['internal']): number =>
-  node[name] - node.internal[name];
+export const userReplicaCount = (node: NodeSummary, name: keyof NonNullable<NodeSummary['internal']>): number =>
+  node[name] - (node.internal?.[name] ?? 0);
 
 /** The reason why a node is down; undefined when it is not. */
 export function downState({ state, process }: NodeSummary): string | undefined {
@@ -43,7 +43,7 @@ export function Replicas({ view }: { readonly view: ClusterOverview }): JSX.Elem
     (sum, { length }) => sum + Math.min(length, MAX_PARTITIONS_PER_TOPIC),
     0,
   );
-  const hiddenCount = view.partitionCount - view.internal.partitionCount - shownCount;
+  const hiddenCount = view.partitionCount - (view.internal?.partitionCount ?? 0) - shownCount;
   const chip = (entry: Partition, id: number): JSX.Element => {
     const role = entry.leader === id ? 'leader' : entry.isr.includes(id) ? 'follower' : 'out of sync';
     const isNew = role === 'leader' && moved.has(entry);
