@@ -64,8 +64,8 @@ export function replacementHint(from: LocalInstance, brokers: number, env: NodeJ
   const isAnotherRunning = all.some((other) => other.isRunning && other.name !== from.name && other.name !== name);
   const needsSelection = isAnotherRunning || selectedInstance(all, env) !== undefined;
   const steps = [`ottla stop ${from.name}`, line, ...(needsSelection ? [`ottla profile use ${name}`] : [])];
-  const topics = isEphemeral(from) ? 'is ephemeral and loses' : 'keeps';
-  return hintText`To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead of ${instanceLabel(from)}, which ${topics} its topics: [[${steps.join(' && ')}]]`;
+  const topics = isEphemeral(from) ? 'is ephemeral and loses its topics' : 'keeps its topics to itself';
+  return hintText`To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead of ${instanceLabel(from)}, which ${topics}: [[${steps.join(' && ')}]]`;
 }
 
 /**

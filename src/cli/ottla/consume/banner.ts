@@ -23,7 +23,8 @@ function timeRangeText({ since, until }: ConsumeCommandOptions): string {
 
 function startText({ tail, since, offset, group }: ConsumeCommandOptions, recordCount: number): string {
   if (group !== undefined) return `unread by ${safeLine(group)}`;
-  if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
+  if (tail === 0) return 'new ones only';
+  if (tail !== undefined && tail < recordCount) return `${since === undefined ? '' : 'only '}the newest ${tail}`;
   if (since !== undefined) return '';
   if (offset?.kind === 'end') return 'new ones only';
   if (offset?.kind === 'offset')

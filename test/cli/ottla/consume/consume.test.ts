@@ -144,6 +144,13 @@ test('at a terminal, time, position, key and value are shown, and the progress o
   expect(stderr).toMatch(/\n1 record\n$/);
 });
 
+test.each([
+  [['--tail', '30'], '30 records; from the beginning\n'],
+  [['--tail', '2', '--since', '2020-01-01'], '30 records; only the newest 2, since '],
+])('the heading for %j says whether records are left out', async (args, text) => {
+  expect((await bench.run(tool, ['orders', ...args, '--exit'], { terminal: true })).stderr).toContain(text);
+});
+
 test('leaves no group behind except the one given with --group, and no topic', async () => {
   for (const options of [[], ['--group', 'workers']]) await lines('orders', '--exit', ...options);
   const missing = await bench.run(tool, ['ordres', '--exit']);
