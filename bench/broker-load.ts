@@ -6,6 +6,7 @@ import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, write
 import { join } from 'node:path';
 import { apacheKafka, isInstalled, run } from '../test/support/processes.ts';
 import { type Server, startFloor } from './floor/start.ts';
+import { OTHER_CLONE, pairedRows } from './other-clone.ts';
 import {
   type AnySystem,
   type Broker,
@@ -57,7 +58,8 @@ export function exactCpuSeconds(pid: number): number {
 
 /** A server, and the options that lead kcat to it. */
 export interface Contestant {
-  readonly name: AnySystem | 'floor';
+  /** `other` is the clone of BENCH_AGAINST. */
+  readonly name: AnySystem | 'floor' | 'other';
   readonly server: Server;
   readonly target: readonly string[];
 }
@@ -138,11 +140,11 @@ function floorNote(ottla: number, floor: number): string {
 export async function loadRows(runs: number, contestants: readonly Contestant[], options: LoadOptions): Promise<Row[]> {
   const { recordBytes, roundBytes, how } = options;
   const input = lines(recordBytes, roundBytes);
-  const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], kfake: [], floor: [] };
+  const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], kfake: [], floor: [], other: [] };
   for (const contestant of contestants) await warmUp(contestant, recordBytes);
   // Round 0 does not count: it compiles the code for large requests.
   for (let round = 0; round <= runs; round++) {
-    for (const contestant of contestants) {
+    for (const contestant of round % 2 === 0 ? contestants : contestants.toReversed()) {
       const measured = await storeAndServe(contestant, `load-${recordBytes}-${round}`, input, recordBytes);
       if (round > 0) found[contestant.name].push(measured);
     }
@@ -153,8 +155,10 @@ export async function loadRows(runs: number, contestants: readonly Contestant[],
     const speed = mediansOf(found, (measured) => measured[step].speed);
     const note = floorNote(cpu.ottla, median(found.floor.map(cpuOf)));
     const verb = step === 'store' ? 'produced' : 'consumed';
+    const cpuRow = { name: `broker CPU to ${step} a GB, ${how}`, unit: 's' };
     return [
-      { name: `broker CPU to ${step} a GB, ${how}`, unit: 's', ...cpu, note },
+      { ...cpuRow, ...cpu, note },
+      ...(found.other.length === 0 ? [] : pairedRows(cpuRow, found.ottla.map(cpuOf), found.other.map(cpuOf)).slice(1)),
       { name: `${verb}, ${how}`, unit: 'MB/s', ...speed, note: 'kcat shares the cores' },
     ];
   });
@@ -168,6 +172,10 @@ export async function cpuPerGigabyte(runs: number): Promise<Row[]> {
     for (const name of [...systemsWithKfake(), 'floor'] as const) {
       const server = await (name === 'floor' ? startFloor() : startBroker(name));
       contestants.push({ name, server, target: ['-b', server.bootstrap] });
+    }
+    if (OTHER_CLONE !== undefined) {
+      const server = await startBroker('ottla', { clone: OTHER_CLONE });
+      contestants.push({ name: 'other', server, target: ['-b', server.bootstrap] });
     }
     for (const size of SIZES) {
       const options = { ...size, how: `${size.recordBytes} B records, kcat` };

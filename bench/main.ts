@@ -114,7 +114,7 @@ const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.k
 
 If Go is installed, the groups start, memory and cpu also measure franz-go's kfake.
 With BENCH_AGAINST=DIR, these groups compare with another built clone of ottla:
-main-uses, compose, tools, requests, produce, consume, distant, idle-members, restart, first-screen, flow and leftover-groups.
+main-uses, compose, tools, cpu, requests, produce, consume, distant, idle-members, restart, first-screen, flow and leftover-groups.
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */
