@@ -1,4 +1,6 @@
 /** Puts the user's options and values into the slots of one template, and writes the resulting command line. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Option } from 'commander';
 import { suggestedCommand } from '../../common/base/text/suggested-command.ts';
 import { findOption, isTargetOption } from './options.ts';
@@ -20,7 +22,8 @@ export function takes({ valueName, sample = '' }: Slot, value: string): boolean 
 const takesFreeText = (slot: Slot): boolean => takes(slot, 'any text');
 
 export class FilledTemplate {
-  hasUnusedValues = false;
+  /** True when a value has no slot, or is a second name, such as `prod` in `delete topic orders on prod`. */
+  hasDoubtfulValues = false;
   readonly #template: Template;
   readonly #slots: readonly Slot[];
   readonly #values = new Map<Slot, string[]>();
@@ -74,7 +77,9 @@ export class FilledTemplate {
     const free = slots.find((slot) => !this.#values.has(slot));
     const slot =
       free ?? slots.findLast((each) => each.isVariadic || (each.option === undefined && takesFreeText(each)));
-    this.hasUnusedValues ||= slot === undefined;
+    const { writes, command } = this.#template;
+    const isSecondName = !free && writes && command.name() !== 'create' && kindOf(value) === 'name';
+    this.hasDoubtfulValues ||= slot === undefined || (isSecondName && !takesFreeText(slot));
     if (slot === undefined) return POINTS.unusedValue;
     this.#values.set(slot, [...(this.#values.get(slot) ?? []), value]);
     const creates = this.#options.some(({ option }) => option.long === '--create');
@@ -84,8 +89,10 @@ export class FilledTemplate {
   }
 
   /** @param rest `--` and all that follows it */
-  line(rest: readonly string[]): string {
-    return this.#template.stages.map((stage) => this.#stageText(stage, rest)).join(' ');
+  line(rest: readonly string[], cwd: string): string {
+    const overwrites = ({ start, slots }: Stage): boolean =>
+      start === '>' && slots.some((slot) => existsSync(resolve(cwd, ...this.#wordsOf(slot))));
+    return this.#template.stages.map((each) => (overwrites(each) ? '> FILE' : this.#stageText(each, rest))).join(' ');
   }
 
   /** True for the argument `topic` beside `--topic`. */

@@ -6,14 +6,14 @@ import { DECAY, POINTS } from './points.ts';
 import type { Slot, Template } from './templates.ts';
 import type { Token, TypedLine } from './typed-line.ts';
 import { kindOf } from './values.ts';
-import { FILLERS, READ_VERBS, similarity, stemsOf } from './vocabulary.ts';
+import { FILLERS, meansDeletion, READ_VERBS, similarity, stemsOf } from './vocabulary.ts';
 import { WordMatch } from './word-match.ts';
 
 export class Fit {
   readonly template: Template;
   readonly filled: FilledTemplate;
-  /** The options that the command lacks, each with the word after it. */
-  readonly dropped: { readonly flag: string; readonly value: string | undefined }[] = [];
+  /** The options that the command lacks. */
+  readonly dropped: string[] = [];
   score = 0;
   /** False for a line that is only plausible if its unknown word is a name. */
   explainsUnknown = false;
@@ -43,7 +43,7 @@ export class Fit {
     for (const value of this.#doubtfulValues)
       if (this.filled.openSlots.some((slot) => !slot.keepsSample && takes(slot, value))) add(value);
     if (line.rest.length > 0 && template.command.registeredArguments.at(-1)?.name() !== 'command')
-      this.dropped.push({ flag: '--', value: line.rest[1] });
+      this.dropped.push('--');
     this.score +=
       this.#words.cost +
       this.filled.cost +
@@ -81,7 +81,7 @@ export class Fit {
   get #beginsWithName(): boolean {
     const [first, ...others] = this.#line.tokens;
     const { writes, isRare } = this.template;
-    const isName = first?.isUnknown === true && this.#values[0] === first.text && !this.filled.hasUnusedValues;
+    const isName = first?.isUnknown === true && this.#values[0] === first.text && !this.filled.hasDoubtfulValues;
     return (
       isName &&
       others.length === 1 &&
@@ -118,7 +118,7 @@ export class Fit {
     // In `start broker`, it adds nothing.
     if (this.#isTypedCommand && points > 0 && this.template.command.commands.length === 0) return true;
     // In `logs orders`, the unknown word is only a name.
-    return this.#words.hasKeyword || (points > 0 && READ_VERBS.has(stems.join()));
+    return this.#words.hasKeyword || (points > 0 && (READ_VERBS.has(stems.join()) || meansDeletion(stems.join())));
   }
 
   /** Returns the points. */
@@ -137,10 +137,10 @@ export class Fit {
       return Math.max(points, option.long === `--${text}` ? POINTS.optionName : POINTS.option);
     }
     if (points > 0 || token.command !== undefined) return points;
-    this.#ignoresTypedCommand ||= token.isNoun && this.template.writes;
-    if (token.isNoun || /^(?:record|message|list)$/.test(stems.join())) return POINTS.ignoredWord;
-    this.#values.push(text);
-    return 0;
+    const isIgnored = token.isNoun || /^(?:record|message|list)$/.test(stems.join());
+    this.#ignoresTypedCommand ||= token.isNoun ? this.template.writes : isIgnored && this.template.deletes;
+    if (!isIgnored) this.#values.push(text);
+    return isIgnored ? POINTS.ignoredWord : 0;
   }
 
   /** Returns the points. */
@@ -157,22 +157,21 @@ export class Fit {
     // An option stands for a subcommand in `users --list`, but never for another command.
     const points = this.#words.add(token, command.parent === this.#line.command);
     const isLabel = this.#labelsArgument(token);
-    const byInitial = points === 0 && this.#isTypedCommand ? optionWithInitial(command, flag, value) : undefined;
+    const mayAbbreviate = points === 0 && this.#isTypedCommand && !this.template.deletes;
+    const byInitial = mayAbbreviate ? optionWithInitial(command, flag, value) : undefined;
     // Its value is missing, too.
-    const misspelt =
-      token.isUnknown && value === undefined && points === 0
-        ? findOption(command, `--${token.stems.join('-')}`)
-        : undefined;
+    const lacksValue = token.isUnknown && value === undefined && points === 0;
+    const misspelt = lacksValue ? findOption(command, `--${token.stems.join('-')}`) : undefined;
     const option = isLabel ? undefined : (optionNamed(command, token.stems, value) ?? byInitial ?? misspelt);
     if (option !== undefined) {
       this.#addOption(option, token);
-      return Math.max(points, POINTS.optionName);
+      return POINTS.optionName;
     }
     if (points > 0 || isLabel) {
       if (token.value !== undefined) this.#values.push(token.value);
       return points || POINTS.option;
     }
-    this.dropped.push({ flag, value });
+    this.dropped.push(flag);
     if (token.value === undefined && value !== undefined && this.#unread.shift()) this.#doubtfulValues.push(value);
     return POINTS.droppedOption;
   }

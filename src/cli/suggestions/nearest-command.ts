@@ -5,28 +5,22 @@ import type { CommandList } from '../framework/command-list.ts';
 import { Fit } from './fit.ts';
 import { loadTemplates } from './templates.ts';
 import { readTypedLine } from './typed-line.ts';
-import { kindOf } from './values.ts';
 
-/** A template with a lower score leaves too much of the typed line unexplained. */
-const MIN_SCORE = 0;
-
-/** False when the line lacks something without which it might change more than was meant, or another cluster. */
-function isSafeToPaste({ template: { writes, deletes }, dropped, filled }: Fit): boolean {
-  const mayNameCluster = dropped.some(
-    ({ value }) => value !== undefined && !/^(?:number|duration)$/.test(kindOf(value)),
-  );
-  return !(deletes && dropped.length > 0) && !(writes && (mayNameCluster || filled.hasUnusedValues));
-}
+/** A longer line is no guess, and the search would take seconds. */
+const MAX_LINE_LENGTH = 1000;
 
 export const nearestCommand: CommandList['nearest'] = async (args, unknown, io) => {
+  if (args.join(' ').length > MAX_LINE_LENGTH) return undefined;
   const templates = await loadTemplates(io);
   const line = readTypedLine(args, unknown, templates);
   const instances = localInstances(io.env, { names: line.tokens.map(({ text }) => text) }).map(({ name }) => name);
   const [fit] = templates
     .map((template) => new Fit(template, line, instances))
-    .filter(({ isPlausible, score }) => isPlausible && score >= MIN_SCORE)
+    .filter(({ isPlausible, score }) => isPlausible && score >= 0)
     .sort((a, b) => Number(b.explainsUnknown) - Number(a.explainsUnknown) || b.score - a.score);
   if (fit === undefined) return undefined;
-  const text = isSafeToPaste(fit) ? fit.filled.line(line.rest) : `${fit.template.path} --help`;
-  return { line: safeLine(text), droppedFlags: fit.dropped.map(({ flag }) => flag) };
+  // Without the part that ottla does not understand, the line might change more than was meant, or another cluster.
+  const isUnsafe = fit.template.writes && (fit.dropped.length > 0 || fit.filled.hasDoubtfulValues);
+  const text = isUnsafe ? `${fit.template.path} --help` : fit.filled.line(line.rest, io.cwd);
+  return { line: safeLine(text), droppedFlags: fit.dropped };
 };

@@ -18,7 +18,7 @@ export function isTargetOption({ helpGroupHeading, flags }: Option): boolean {
 
 /** False when the option would reject the value. */
 export function accepts(command: Command, option: Option, value: string | undefined): boolean {
-  if (!option.required || value === undefined) return !option.required;
+  if (!option.required || value === undefined) return !option.required && !/^(?:false|no)$/.test(value ?? '');
   const [kind, kinds] = [kindOf(value), acceptedKinds(valueNameOf(option))];
   // The parsers of these options would store the value as the target of the running command.
   if (isTargetOption(option)) return kind !== 'number' || option.long === '--profile';
@@ -35,7 +35,8 @@ export function optionNamed(command: Command, words: readonly string[], value: s
     const fits = words.map((word) => similarity(word, declared));
     const kinds = option.required ? acceptedKinds(valueNameOf(option)) : undefined;
     if (option.hidden || fits.includes(0) || kinds?.includes(kindOf(value ?? '')) === false) return 0;
-    if (declared.some(meansDeletion) && !words.some(meansDeletion)) return 0;
+    // In one of Kafka's tools, `--delete` is another action.
+    if (declared.some(meansDeletion) && !(command instanceof CommandParser && words.some(meansDeletion))) return 0;
     const fit = fits.reduce((sum, each) => sum + each) / Math.max(declared.length, fits.length);
     // A part of a name is enough, but `config` is not `--command-config`, and `file` is not `--schema-file`.
     const needsWholeName = /^--(?:command|connect|schema|key-schema|import)-/.test(option.long ?? '');

@@ -163,7 +163,8 @@ function templatesOf(command: Command, declaration: CommandDeclaration | Tool, r
   const slots = command.registeredArguments.map((argument) => ({
     valueName: argument.name(),
     isVariadic: argument.variadic,
-    isOptional: !argument.required && !isInEachExample(argument.name()),
+    // Without a name, `purge` deletes the default instance.
+    isOptional: !argument.required && !isInEachExample(argument.name()) && path !== 'ottla purge',
   }));
   const plain: Template = {
     command,

@@ -30,7 +30,7 @@ export interface TypedLine {
 }
 
 /** As in kubectl's `topic/orders`, and in `partitions=6` and `broker-2`. */
-const LABELLED_VALUE = /^(topics?|groups?|partitions|replicas|brokers?|node)(?:[/=]|-(?=\d+$))(.+)/;
+const LABELLED_VALUE = /^(topics?|groups?|partitions|replicas|brokers?|node)(?:[/=]|(?<=broker|node)-(?=\d+$))(.+)/;
 
 /** Rewrites `retention.ms 5` and `--retention-ms=5` as `retention.ms=5`. */
 function withConfigsAsPairs(args: readonly string[]): string[] {
@@ -77,9 +77,8 @@ export function readTypedLine(args: readonly string[], unknown: string, template
     const named =
       i < unknownIndex ? candidates.find((each) => [each.name(), ...each.aliases()].includes(word)) : undefined;
     if (named !== undefined) [command, candidates] = [named, named.commands];
-    const meantStems = isUnknown
-      ? stems.flatMap((each) => corrected(each, vocabularyFor(unknown, command, templates)))
-      : stems;
+    const vocabulary = isUnknown && vocabularyFor(unknown, command, templates);
+    const meantStems = vocabulary ? stems.flatMap((each) => corrected(each, vocabulary)) : stems;
     const isNoun =
       i === 1 &&
       words.length > 2 &&

@@ -2,34 +2,34 @@
 
 /** For a word of the declarations, the words that users type in its place. */
 export const SYNONYMS: Readonly<Record<string, string>> = {
-  list: 'ls show get ps enumerate display view',
-  describe:
-    'desc inspect show info get view display detail stat statistic explain about overview summary examine check',
-  create: 'add new make mk mkdir touch define declare provision ensure setup init register',
-  delete: 'remove rm del drop destroy erase kill nuke forget rmdir',
+  list: 'ls show get ps display view',
+  describe: 'desc inspect show info get view display detail stat status check',
+  create: 'add new make mk touch setup init register',
+  delete: 'remove rm del drop destroy erase kill nuke',
+  purge: 'delete destroy wipe',
   register: 'push upload publish put',
-  alter: 'edit update change modify set patch configure tune adjust',
+  alter: 'edit update change modify set patch configure',
   set: 'edit change modify configure',
-  start: 'up run launch boot spin bring revive serve daemon',
+  start: 'up run launch boot spin serve daemon',
   stop: 'down halt shutdown shut quit terminate exit off',
-  grow: 'resize scale expand extend increase enlarge repartition add more widen bump',
-  copy: 'cp clone duplicate mirror pipe forward transfer dup',
-  export: 'backup dump save download archive extract',
+  grow: 'resize scale expand extend increase repartition add more',
+  copy: 'cp clone duplicate mirror pipe',
+  export: 'backup dump save download',
   import: 'restore load upload ingest',
-  search: 'grep find filter match matching contain containing query lookup',
+  search: 'grep find filter match query',
   first: 'head oldest earliest take sample',
   newest: 'last latest recent',
   follow: 'watch live stream attach listen',
   skip: 'fast forward advance jump',
-  rewind: 'reset seek back rollback replay reprocess redo retry',
+  rewind: 'reset seek back rollback replay reprocess',
   generate: 'random fake fill populate dummy mock sample gen seed',
   measure: 'bench benchmark perf performance loadtest stress throughput speed',
   delay: 'latency slow',
   compact: 'compacted compaction',
   retention: 'ttl retain keep expire expiry',
-  topic: 'queue channel table',
-  record: 'message msg event data',
-  value: 'message msg data payload body text',
+  topic: 'queue',
+  record: 'message msg',
+  value: 'message msg payload body text',
   group: 'consumer consumergroup cg subscriber subscription',
   broker: 'node server size',
   node: 'broker server',
@@ -38,10 +38,8 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   acl: 'permission right access privilege',
   transaction: 'txn tx',
   schema: 'subject registry sr',
-  user: 'account',
   principal: 'user as',
   profile: 'context environment ctx',
-  partition: 'part shard',
   replication: 'replica rf',
   beginning: 'earliest oldest start all begin',
   end: 'latest newest now last',
@@ -49,8 +47,8 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   exit: 'once end eof timeout',
   since: 'after from time',
   until: 'before',
-  yes: 'force confirm',
-  ephemeral: 'temp temporary tmp memory rm throwaway',
+  yes: 'force',
+  ephemeral: 'temp temporary tmp memory rm',
 };
 
 /** Words that carry no meaning here, and are no names. */
@@ -64,7 +62,7 @@ export const READ_VERBS = new Set('show get list ls view display see print check
 
 /** The words with which a user asks for a deletion. Only they lead to a command that deletes. */
 const DELETION =
-  /^(?:delete|del|remove|rm|rmdir|drop|destroy|erase|nuke|forget|purge|prune|wipe|empty|truncate|trim|clear|clean|cleanup|flush|revoke|unset|decommission|teardown|recreate|drain|compact|down)$/;
+  /^(?:delete|del|remove|rm|drop|destroy|erase|nuke|forget|purge|prune|wipe|empty|truncate|trim|clear|clean|cleanup|flush|revoke|unset|decommission|teardown|recreate|drain|compact|down)$/;
 
 /** The lower-case singular. */
 export function stem(word: string): string {
@@ -88,7 +86,7 @@ function isSwapped(typed: string, word: string): boolean {
 
 /** True when two words differ by one missing, added or changed letter after the first. */
 function isTypo(typed: string, word: string): boolean {
-  if (Math.min(typed.length, word.length) < 4 || typed[0] !== word[0]) return false;
+  if (typed.length < 3 || word.length < 4 || typed[0] !== word[0]) return false;
   let start = 0;
   while (start < typed.length && typed[start] === word[start]) start++;
   const [a, b] = [typed.slice(start), word.slice(start)];

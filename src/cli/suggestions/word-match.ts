@@ -24,9 +24,11 @@ export class WordMatch {
 
   /** True when the user has asked for a deletion, and of this kind of thing. */
   get asksForDeletion(): boolean {
-    const isMeant = ([name]: readonly (readonly string[])[], level: number): boolean =>
-      this.#namedLevels.has(level) || String(name) in IMPLIED_NAMES;
-    return this.#hasDeletionWord && this.#template.names.every(isMeant);
+    const { names, command } = this.#template;
+    // `cluster purge` has no argument in which the user would notice a wrong guess.
+    const isMeant = ([name]: (typeof names)[number], level: number): boolean =>
+      this.#namedLevels.has(level) || (String(name) in IMPLIED_NAMES && command.registeredArguments.length > 0);
+    return this.#hasDeletionWord && names.every(isMeant);
   }
 
   /** The cost of the names that the user has not typed. The purpose of an example stands for the last one. */
@@ -49,7 +51,7 @@ export class WordMatch {
     for (const word of words) {
       const { levels, keyword, name, purpose, best } = this.#compare(word, mayName || isKeyword);
       this.hasPurpose ||= purpose > 0 && command === undefined;
-      this.#hasDeletionWord ||= meansDeletion(word) && (name > 0 || this.#template.isTool);
+      this.#hasDeletionWord ||= meansDeletion(word);
       // The name of a typed command says nothing about the example.
       points += command !== undefined && name === 0 ? Math.min(best, POINTS.summary) : best;
       if (name === 0) continue;
@@ -68,9 +70,13 @@ export class WordMatch {
     const keywordFit = mayName ? similarity(word, template.keywords) ** 2 * (this.hasKeyword ? 0.4 : 1) : 0;
     const keyword = keywordFit * POINTS.keyword;
     const name = Math.max(...levels, keyword);
-    const purpose = similarity(word, template.purpose) * POINTS.purpose;
-    const summaryFit = !template.writes && READ_VERBS.has(word) ? 1 : similarity(word, template.summary);
-    return { levels, keyword, name, purpose, best: Math.max(name, purpose, summaryFit * POINTS.summary) };
+    // A deletion swallows no word that may be a name or a restriction, and its own name asks for no option such as `--volumes`.
+    const mayBePurpose = !template.deletes || (meansDeletion(word) && Math.max(...levels) === 0);
+    const purpose = mayBePurpose ? similarity(word, template.purpose) * POINTS.purpose : 0;
+    const summary = template.writes
+      ? Number(template.deletes === meansDeletion(word)) * similarity(word, template.summary)
+      : Number(READ_VERBS.has(word)) || similarity(word, template.summary);
+    return { levels, keyword, name, purpose, best: Math.max(name, purpose, summary * POINTS.summary) };
   }
 
   /** How well a word names a level. A second word counts little, unless it completes a name such as `add-broker`. */

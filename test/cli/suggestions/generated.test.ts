@@ -32,7 +32,7 @@ const DELETING_LINE =
 const VERBS = [...new Set([...Object.entries(SYNONYMS).flat().join(' ').split(' '), ...declaredWords])].filter((word) =>
   /^[a-z]{2,}$/.test(word),
 );
-const NOUNS = 'topic topics group groups broker cluster user acl schema records config partitions'.split(' ');
+const NOUNS = 'topic topics group groups broker cluster user acl schema records config compose partitions'.split(' ');
 const VALUES = ['orders', 'billing', 'a.b', '3', '7d', 'x=1', 'two teas', 'data.json'];
 
 /** Throws for an option that the command lacks, and for an excess argument. */
@@ -71,7 +71,7 @@ test('generated lines get valid and harmless suggestions', async () => {
   const maybe = (...words: string[]): string[] => (random.int(2) === 0 ? words : []);
   let suggested = 0;
   for (let i = 0; i < Number(process.env['OTTLA_SUGGESTION_CASES'] ?? 250); i++) {
-    const verb = pick(VERBS);
+    const verb = pick(random.int(4) === 0 ? VERBS.filter((word) => DELETION_WORD.test(word)) : VERBS);
     const profile = random.int(4) === 0 ? ['--profile', 'prod'] : [];
     const words = [...maybe(pick(NOUNS)), verb, ...maybe(pick(NOUNS)), ...maybe(pick(VALUES)), ...maybe(pick(VALUES))];
     const args = [
@@ -85,6 +85,13 @@ test('generated lines get valid and harmless suggestions', async () => {
     const typed = `${args.join(' ')} => ${line}`;
     if (DELETING_LINE.test(line)) expect(args.join(' '), typed).toMatch(DELETION_WORD);
     if (line.endsWith(' --help')) continue;
+    if (DELETING_LINE.test(line)) {
+      expect(droppedFlags, typed).toEqual([]);
+      for (const [, word = ''] of line.matchAll(/ --(volume|permanent|missing|all)/g))
+        expect(args.join(' '), typed).toMatch(new RegExp(`${word}| -${word[0]}\\b`));
+      expect(line, typed).not.toMatch(/ (?:orders|billing|a\.b) (?:orders|billing|a\.b)\b/);
+    }
+    if (/ (?:--yes|-y)\b/.test(line)) expect(args.join(' '), typed).toMatch(/\b(?:yes|force)\b| -y\b/);
     for (const stage of line.split(/ [|<>] /).filter((each) => each.startsWith('ottla '))) {
       await expect(parse(splitWords(stage)), typed).resolves.toBeUndefined();
       if (profile.length > 0 && !droppedFlags.includes('--profile')) expect(stage, typed).toMatch(/ prod\b/);

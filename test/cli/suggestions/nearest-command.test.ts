@@ -1,5 +1,5 @@
 /** Goal: a wrong command leads to the one that was meant, keeps its error code, and shows no password. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -57,6 +57,27 @@ test.each([
 test('after a subcommand, an unknown name is not taken for a verb', async () => {
   expect((await ottla('topics describe count payments')).stderr).not.toContain('Did you mean');
   expect((await ottla('groups describe members')).stderr).not.toContain('Did you mean');
+});
+
+test.each(['topics events', 'topics data', 'status test', 'purge test', 'purge data --yes'])(
+  'the name in %s is not taken for a word',
+  async (line) => {
+    expect((await ottla(line)).stderr).not.toMatch(/Did you mean: (?!ottla topics empty)/);
+  },
+);
+
+test('a deletion does not lead to another action of a Kafka tool', async () => {
+  expect((await ottla('delete partition audit 5')).stderr).not.toMatch(/--delete|--alter/);
+});
+
+test.each(['dump payments', 'export audit --config payments.jsonl'])('%s overwrites no file', async (line) => {
+  const cwd = env['XDG_DATA_HOME'] ?? '';
+  writeFileSync(join(cwd, 'payments.jsonl'), '');
+  expect((await ottla(line, { cwd })).stderr).toMatch(/ > FILE\n$/);
+});
+
+test('a very long line is not searched', async () => {
+  expect((await ottla(`send payments${' x'.repeat(10_000)}`)).stderr).toContain('Nothing similar was found.');
 });
 
 test('a similar name comes before a similar command', async () => {

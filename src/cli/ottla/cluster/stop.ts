@@ -38,7 +38,6 @@ export const stop = defineSubcommand({
 export const purge = defineSubcommand({
   name: 'purge',
   summary: 'Kill all nodes, and delete the cluster with its data',
-  keywords: 'delete destroy wipe',
   options: () => [option('-y, --yes', 'Do not ask for confirmation')],
   examples: { 'ottla cluster purge --yes': 'Delete the cluster in a script' },
   writes: true,

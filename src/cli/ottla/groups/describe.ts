@@ -17,7 +17,7 @@ export const describe = defineCommand({
   name: 'describe',
   aliases: ['info', 'get', 'lag'],
   summary: 'Show the offsets, lag and members of groups',
-  keywords: 'member offset assignment position behind progress status who backlog pending',
+  keywords: 'member offset assignment position behind progress who backlog pending',
   arguments: { '[group...]': 'Groups to describe' },
   options: () => [exactOption(), option('-s, --print-summary'), groupOptions()],
   examples: { 'ottla groups describe billing': 'Show the consumer and the lag of each partition' },

@@ -14,7 +14,7 @@ import { withTopics } from './session.ts';
 export const empty = defineCommand({
   name: 'empty',
   summary: 'Delete all records, and keep the topics',
-  keywords: 'truncate purge clear wipe flush clean trim recreate',
+  keywords: 'truncate purge clear wipe flush clean trim recreate record',
   arguments: { '[topic...]': 'Topics to empty' },
   options: () => [option('-y, --yes', 'Do not confirm a topic selected from a list'), topicOptions()],
   examples: { 'ottla topics empty orders': 'Delete the records of a topic' },
