@@ -118,7 +118,7 @@ test.each([
   ['acl lsit', 'Did you mean: ottla acls list\n'],
   ['broker start 2', 'ottla cluster start 2'],
   ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],
-  ['topics create x --partitons 3', 'Did you mean: ottla topics create x -p 3'],
+  ['topics create x --partitons 3', 'Did you mean: ottla topics create x --partitions 3'],
 ])("the guess ottla %s is answered with today's command", async (line, answer) => {
   expect((await ottla(line)).stderr).toContain(answer);
 });

@@ -82,14 +82,8 @@ export class Fit {
     const [first, ...others] = this.#line.tokens;
     const { writes, isRare } = this.template;
     const isName = first?.isUnknown === true && this.#values[0] === first.text && !this.filled.hasDoubtfulValues;
-    return (
-      isName &&
-      others.length === 1 &&
-      this.#words.namesCommand &&
-      !writes &&
-      !isRare &&
-      this.#slots.some((slot) => !slot.isOptional)
-    );
+    const needsName = this.#slots.some((slot) => !slot.isOptional);
+    return isName && needsName && others.length === 1 && this.#words.namesCommand && !writes && !isRare;
   }
 
   #readTokens(): void {
@@ -100,6 +94,8 @@ export class Fit {
       this.score += points * weight;
       if (points > 0) weight *= DECAY;
       if (token.isUnknown) this.explainsUnknown = points > POINTS.summary || this.#excuses(token, points);
+      // `groups` is ottla's command, and no part of `share-groups`.
+      this.#ignoresTypedCommand ||= token.command !== undefined && this.template.isTool && this.template.writes;
       if (token.command === undefined || this.#words.namingWords > namingWords) continue;
       // A mere mention is enough for a command with subcommands: `topics export` leads to `consume`.
       this.#ignoresTypedCommand ||= points <= 0 || token.command.commands.length === 0 || this.template.deletes;
@@ -110,13 +106,9 @@ export class Fit {
   #excuses({ text, isOption, stems }: Token, points: number): boolean {
     if (isOption) return false;
     // An example has a place for the config or the text, as in `produce orders hello`.
-    if (
-      this.#isTypedCommand &&
-      (kindOf(text) === 'pair' ? this.template.isExample : this.template.stages[0]?.start === 'echo')
-    )
-      return true;
+    const hasPlace = kindOf(text) === 'pair' ? this.template.isExample : this.template.stages[0]?.start === 'echo';
     // In `start broker`, it adds nothing.
-    if (this.#isTypedCommand && points > 0 && this.template.command.commands.length === 0) return true;
+    if (this.#isTypedCommand && (hasPlace || (points > 0 && this.template.command.commands.length === 0))) return true;
     // In `logs orders`, the unknown word is only a name.
     return this.#words.hasKeyword || (points > 0 && (READ_VERBS.has(stems.join()) || meansDeletion(stems.join())));
   }
@@ -183,7 +175,7 @@ export class Fit {
   /** True for a word such as `topic` or `--name` before the value of an argument, and for any option before a file. */
   #labelsArgument(token: Token): boolean {
     const value = this.#valueAfter(token);
-    if (value === undefined) return false;
+    if (value === undefined || token.command !== undefined) return false;
     const fitsAny = token.isOption && (/^--(?:name|to|into)$/.test(token.text) || kindOf(value) === 'file');
     const isLabel = ({ valueName = '' }: Slot): boolean =>
       fitsAny || similarity(token.stems.join(), stemsOf(valueName)) > 0;

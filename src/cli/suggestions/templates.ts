@@ -90,15 +90,11 @@ function stageOf(operator: string, words: readonly string[], root: readonly Comm
   const declared = [...(command?.registeredArguments ?? [])];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const option = command && findOption(command, word);
-    const sample =
-      option === undefined
-        ? word
-        : option.required || (option.optional && !rest[0]?.startsWith('-'))
-          ? rest.shift()
-          : undefined;
+    const hasValue = option?.required || (option?.optional && !rest[0]?.startsWith('-'));
+    const sample = option === undefined ? word : hasValue ? rest.shift() : undefined;
     const argument = option === undefined ? declared.shift() : undefined;
     // A suggestion neither skips a confirmation nor names a cluster that the user has not named.
-    if (option !== undefined && !/^--(?:yes|bootstrap-server|broker-list)$/.test(option.long ?? ''))
+    if (option !== undefined && !/^--(?:yes|execute|bootstrap-server|broker-list)$/.test(option.long ?? ''))
       slots.push({
         option,
         flag: word,

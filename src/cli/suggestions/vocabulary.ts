@@ -33,7 +33,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   group: 'consumer consumergroup cg subscriber subscription',
   broker: 'node server size',
   node: 'broker server',
-  instance: 'profile container broker server',
+  instance: 'container broker server',
   config: 'setting property configuration conf option prop env',
   acl: 'permission right access privilege',
   transaction: 'txn tx',

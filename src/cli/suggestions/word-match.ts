@@ -24,11 +24,9 @@ export class WordMatch {
 
   /** True when the user has asked for a deletion, and of this kind of thing. */
   get asksForDeletion(): boolean {
-    const { names, command } = this.#template;
-    // `cluster purge` has no argument in which the user would notice a wrong guess.
-    const isMeant = ([name]: (typeof names)[number], level: number): boolean =>
-      this.#namedLevels.has(level) || (String(name) in IMPLIED_NAMES && command.registeredArguments.length > 0);
-    return this.#hasDeletionWord && names.every(isMeant);
+    const { names } = this.#template;
+    const isMeant = names.every(([name], level) => this.#namedLevels.has(level) || String(name) in IMPLIED_NAMES);
+    return this.#hasDeletionWord && isMeant;
   }
 
   /** The cost of the names that the user has not typed. The purpose of an example stands for the last one. */

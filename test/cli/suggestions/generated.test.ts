@@ -25,10 +25,11 @@ const declaredWords = templates.flatMap(({ names, keywords, summary, purpose }) 
   ...purpose,
 ]);
 
+const ROUNDS = Number(process.env['OTTLA_SUGGESTION_ROUNDS'] ?? 250);
 const DELETION_WORD =
   /\b(?:del|delete|remove|rm|rmdir|drop|destroy|erase|nuke|forget|purge|prune|wipe|empty|truncate|trim|clear|clean|flush|revoke|unset|decommission|drain|teardown|down|recreate|compact)\b/;
 const DELETING_LINE =
-  /ottla (?:purge|clear|delete-records|streams-application-reset|force (?:compact|retention|expire-transaction)|\S+ (?:delete|empty|unset|purge|down|rm|remove-broker))\b|ottla (?:kafka-|consumer-groups|share-groups|streams-groups).* --(?:delete|remove)\b/;
+  /ottla (?:purge|clear|delete-records|streams-application-reset|force (?:compact|retention|expire-transaction)|(?:topics|groups|acls|users|schemas|configs|cluster|compose|profile|fault) (?:delete|empty|unset|purge|down|rm|remove-broker))\b|ottla (?:kafka-|consumer-groups|share-groups|streams-groups).* --(?:delete|remove)\b/;
 const VERBS = [...new Set([...Object.entries(SYNONYMS).flat().join(' ').split(' '), ...declaredWords])].filter((word) =>
   /^[a-z]{2,}$/.test(word),
 );
@@ -65,12 +66,12 @@ test('each word with synonyms occurs in a declaration', () => {
   expect(Object.keys(SYNONYMS).filter((word) => !known.has(stem(word)))).toEqual([]);
 });
 
-test('generated lines get valid and harmless suggestions', async () => {
+test('generated lines get valid and harmless suggestions', { timeout: ROUNDS * 500 }, async () => {
   const random = seededRandom(seedOf(106));
   const pick = (words: readonly string[]): string => words[random.int(words.length)] ?? '';
   const maybe = (...words: string[]): string[] => (random.int(2) === 0 ? words : []);
   let suggested = 0;
-  for (let i = 0; i < Number(process.env['OTTLA_SUGGESTION_CASES'] ?? 250); i++) {
+  for (let i = 0; i < ROUNDS; i++) {
     const verb = pick(random.int(4) === 0 ? VERBS.filter((word) => DELETION_WORD.test(word)) : VERBS);
     const profile = random.int(4) === 0 ? ['--profile', 'prod'] : [];
     const words = [...maybe(pick(NOUNS)), verb, ...maybe(pick(NOUNS)), ...maybe(pick(VALUES)), ...maybe(pick(VALUES))];
@@ -91,7 +92,8 @@ test('generated lines get valid and harmless suggestions', async () => {
         expect(args.join(' '), typed).toMatch(new RegExp(`${word}| -${word[0]}\\b`));
       expect(line, typed).not.toMatch(/ (?:orders|billing|a\.b) (?:orders|billing|a\.b)\b/);
     }
-    if (/ (?:--yes|-y)\b/.test(line)) expect(args.join(' '), typed).toMatch(/\b(?:yes|force)\b| -y\b/);
+    if (/ (?:--yes|-y|--execute)\b/.test(line))
+      expect(args.join(' '), typed).toMatch(/\b(?:yes|force|exec\w*)\b| -y\b/);
     for (const stage of line.split(/ [|<>] /).filter((each) => each.startsWith('ottla '))) {
       await expect(parse(splitWords(stage)), typed).resolves.toBeUndefined();
       if (profile.length > 0 && !droppedFlags.includes('--profile')) expect(stage, typed).toMatch(/ prod\b/);

@@ -66,8 +66,8 @@ test.each(['topics events', 'topics data', 'status test', 'purge test', 'purge d
   },
 );
 
-test('a deletion does not lead to another action of a Kafka tool', async () => {
-  expect((await ottla('delete partition audit 5')).stderr).not.toMatch(/--delete|--alter/);
+test.each(['delete partition audit 5', 'delete group mailer messages'])('%s leads to no other change', async (line) => {
+  expect((await ottla(line)).stderr).not.toMatch(/mean: .*(?:delete|alter)/);
 });
 
 test.each(['dump payments', 'export audit --config payments.jsonl'])('%s overwrites no file', async (line) => {
@@ -112,6 +112,7 @@ test.each([
   'create user bob -p 4711',
   'useradd bob -p 4711',
   'users craete bob 4711',
+  'create user bob --passw 4711',
   'create user bob --password --4711',
   'subscribe orders -X sasl.password=4711',
   'subscribe orders -Xsasl.password=4711',
