@@ -131,8 +131,9 @@ const hasTopics = ({ nodes }: LocalInstance): boolean => nodes.some(({ dataDirs 
 export function previousTopicsHint(
   isCurrent: (instance: LocalInstance) => boolean,
   env: NodeJS.ProcessEnv,
+  running: readonly LocalInstance[] = localInstances(env, RUNNING),
 ): Message | undefined {
-  const current = localInstances(env, RUNNING).find((instance) => instance.isRunning && isCurrent(instance));
+  const current = running.find((instance) => instance.isRunning && isCurrent(instance));
   if (current?.bootstrapServers === undefined) return undefined;
   const addresses = current.bootstrapServers;
   const ports = addresses.split(',').map(portOfAddress);
@@ -140,6 +141,7 @@ export function previousTopicsHint(
     .filter((summary) => ports.some((port) => summary.ports.includes(port ?? 0)))
     .slice(0, FEW_RECORDS)
     .flatMap(({ name, kind, directory }) => (kind !== 'broker' || containsTopics(directory) ? name : []));
+  if (names.length === 0) return undefined;
   const all = localInstances(env, { names: [...names, attempt(() => selectedProfile(env))] });
   const previous = all.find(
     (other) =>
@@ -163,7 +165,8 @@ export async function printStartHints(name: string, isFresh: boolean, io: Comman
   const all = localInstances(io.env, { names: [name, attempt(() => selectedProfile(io.env))] });
   const started = all.find((instance) => instance.name === name);
   if (started === undefined) return;
-  const previous = isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env) : undefined;
+  const previous =
+    isFresh && !hasTopics(started) ? previousTopicsHint((one) => one.name === name, io.env, all) : undefined;
   for (const line of [previous, await otherTargetHint(started, all, io)])
     if (line !== undefined) io.stderr.write(hintText`${line}\n`);
   await printMovedTarget(io);
