@@ -19,7 +19,7 @@ export const SYNONYMS: Readonly<Record<string, string>> = {
   search: 'grep find filter match query',
   first: 'head oldest earliest take sample',
   newest: 'last latest recent',
-  follow: 'watch live stream attach listen',
+  follow: 'monitor watch live stream attach listen',
   skip: 'fast forward advance jump',
   rewind: 'reset seek back rollback replay reprocess',
   generate: 'random fake fill populate dummy mock sample gen seed',

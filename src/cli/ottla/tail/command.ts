@@ -25,7 +25,7 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
   ...consume,
   name: 'tail',
   summary: 'Print the newest records of topics',
-  keywords: 'log follow watch attach peek monitor',
+  keywords: 'log peek',
   description:
     'The same as ottla consume --tail N, and without -f also --exit. With -n all, partitions are not merged by time.',
   options: (io) => [
@@ -40,7 +40,8 @@ export const command = defineCommand<Partial<ConsumeCommandOptions> & { lines?: 
   ],
   examples: {
     'ottla tail orders': 'Print the newest ten records',
-    'ottla tail orders -n 3 -f': 'Print the newest three, then new ones',
+    'ottla tail orders -f': 'Print them, and then follow the topic',
+    'ottla tail orders -n 3': 'Print the newest three',
     'ottla tail orders -k customer-7 -n 1': 'Print the newest record of one key',
   },
   hints: {
