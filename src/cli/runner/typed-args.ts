@@ -6,6 +6,11 @@ import type { CommandContext } from '../framework/context.ts';
 
 const HIDDEN = 'VALUE';
 const CLIENT_PROPERTY = /^(?:-X|--command-property)$/;
+const ADDRESS_PROPERTY = /^(?:brokers|bootstrap\.servers)=[^@]*$/;
+const SECRET_OPTION = /^--(?:hmac|token|pw)$/;
+const USER_WORD = /^(?:login|passwd|useradd|(?:add|create|new)?-?users?)$/;
+/** As in `-Xname=secret`, `--token=secret`, `--user=alice:secret` and `alice:secret@host`. */
+const SECRET_AFTER_PREFIX = /^(-X[\w.]+=|--(?:hmac|token|pw)=|--user=[^:=]*[:=]|[\w.-]+:(?=[^/].*@)).*/s;
 
 /** The command's arguments without the first occurrence of each word. */
 export function argsWithout({ args = [] }: CommandContext, ...words: string[]): string[] {
@@ -14,22 +19,17 @@ export function argsWithout({ args = [] }: CommandContext, ...words: string[]): 
 
 /** Replaces each argument, or the part of it, that may be a password. */
 export function withoutSecrets(args: readonly string[]): string[] {
-  const hasUser = args.some((arg) => /^(?:-u$|login$|passwd$|[a-z-]*user)/.test(arg));
+  const isAboutUsers = args.some((arg) => USER_WORD.test(arg)) && !args.some((arg) => /^topics?$/.test(arg));
   return args.map((arg, i) => {
     const [previous = '', beforeThat] = [args[i - 1], args[i - 2]];
     const isAfterSecretName =
-      (isSecretProperty(previous.replace(/=$/, '')) && previous !== 'passwd') || /^--(?:hmac|token|pw)$/.test(previous);
-    const isAfterUser = beforeThat === '--user' && !arg.startsWith('-');
-    if (isAfterSecretName || isAfterUser || (hasUser && previous === '-p')) return HIDDEN;
-    if (CLIENT_PROPERTY.test(previous) && !/^(?:brokers|bootstrap\.servers)=[^@]*$/.test(arg))
-      return arg.replace(/=.*/s, `=${HIDDEN}`);
-    const masked = maskSecrets(arg, HIDDEN).replace(
-      /^(-X[\w.]+=|--(?:hmac|token|pw)=|[\w.-]+:(?=[^/].*@)).*/s,
-      `$1${HIDDEN}`,
-    );
-    return hasUser
-      ? masked.replace(/^((?:--user=)?[\w.-]+[:=](?<!^--[\w-]+=)(?!\d{4,5}$(?<=(?:host|\.\w+):\d+))).*/s, `$1${HIDDEN}`)
-      : masked;
+      SECRET_OPTION.test(previous) || (previous !== 'passwd' && isSecretProperty(previous.replace(/=$/, '')));
+    // As in `--user alice secret`.
+    if (isAfterSecretName || (beforeThat === '--user' && !arg.startsWith('-'))) return HIDDEN;
+    const isProperty = CLIENT_PROPERTY.test(previous) && !ADDRESS_PROPERTY.test(arg);
+    const mayBeUser = /^(?:--user|-u)$/.test(previous) || (isAboutUsers && !previous.startsWith('-'));
+    const masked = maskSecrets(arg, HIDDEN).replace(SECRET_AFTER_PREFIX, `$1${HIDDEN}`);
+    return isProperty || mayBeUser ? masked.replace(/^(\w[\w.-]*[:=]).*/s, `$1${HIDDEN}`) : masked;
   });
 }
 
