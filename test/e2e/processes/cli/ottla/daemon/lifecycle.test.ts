@@ -225,7 +225,9 @@ test('the advice for going from one broker to three, and back, works when it is 
   const { bootstrapServers } = await jsonOf(`start --port ${await freePort()}`);
   await succeeds('topics create orders');
   const { stderr } = await run('topics create r3 -r 3');
-  expect(stderr).toMatch(/\. To run 3 brokers instead of broker "default", which keeps its topics to itself: ottla stop /);
+  expect(stderr).toMatch(
+    /\. To run 3 brokers instead of broker "default", which keeps its topics to itself: ottla stop /,
+  );
   expect((await user.run('cluster', 'status')).stderr).toMatch(/ottla status default\b.*ottla start --brokers 3/);
   const { stdout: table } = await user.runAtTerminal('brokers');
   expect(table).toMatch(/LEADS.*PID/);
