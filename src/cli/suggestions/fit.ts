@@ -155,7 +155,8 @@ export class Fit {
     const lacksValue = token.isUnknown && value === undefined && points === 0;
     const misspelt = lacksValue ? findOption(command, `--${token.stems.join('-')}`) : undefined;
     const option = isLabel ? undefined : (optionNamed(command, token.stems, value) ?? byInitial ?? misspelt);
-    if (option !== undefined) {
+    // A switch such as `--profiles` would lose the name of the cluster.
+    if (option !== undefined && (option.required || flag !== '--profile')) {
       this.#addOption(option, token);
       return POINTS.optionName;
     }

@@ -20,7 +20,9 @@ export const nearestCommand: CommandList['nearest'] = async (args, unknown, io) 
     .sort((a, b) => Number(b.explainsUnknown) - Number(a.explainsUnknown) || b.score - a.score);
   if (fit === undefined) return undefined;
   // Without the part that ottla does not understand, the line might change more than was meant, or another cluster.
-  const isUnsafe = fit.template.writes && (fit.dropped.length > 0 || fit.filled.hasDoubtfulValues);
+  const isUnsafe =
+    fit.dropped.some((flag) => /^(?:-b|--bootstrap-server|--profile)$/.test(flag)) ||
+    (fit.template.writes && (fit.dropped.length > 0 || fit.filled.hasDoubtfulValues));
   const text = isUnsafe ? `${fit.template.path} --help` : fit.filled.line(line.rest, io.cwd);
   return { line: safeLine(text), droppedFlags: fit.dropped };
 };

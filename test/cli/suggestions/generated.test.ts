@@ -77,7 +77,10 @@ test('generated lines get valid and harmless suggestions', { timeout: ROUNDS * 5
     const words = [...maybe(pick(NOUNS)), verb, ...maybe(pick(NOUNS)), ...maybe(pick(VALUES)), ...maybe(pick(VALUES))];
     const args = [
       ...words,
-      ...maybe(pick([pick(declaredOptions), `--${pick(VERBS)}`]), ...maybe(pick(VALUES))),
+      ...maybe(
+        pick([pick(declaredOptions.filter((flag) => flag !== profile[0])), `--${pick(VERBS)}`]),
+        ...maybe(pick(VALUES)),
+      ),
       ...profile,
     ];
     const { line = '', droppedFlags = [] } = (await COMMAND_LIST.nearest(args, verb, context())) ?? {};
@@ -96,12 +99,8 @@ test('generated lines get valid and harmless suggestions', { timeout: ROUNDS * 5
       expect(args.join(' '), typed).toMatch(/\b(?:yes|force|exec\w*)\b| -y\b/);
     for (const stage of line.split(/ [|<>] /).filter((each) => each.startsWith('ottla '))) {
       await expect(parse(splitWords(stage)), typed).resolves.toBeUndefined();
-      if (profile.length > 0 && !droppedFlags.includes('--profile')) expect(stage, typed).toMatch(/ prod\b/);
+      if (profile.length > 0) expect(stage, typed).toMatch(/ prod\b/);
     }
-    if (profile.length > 0 && droppedFlags.includes('--profile'))
-      expect(line, typed).toMatch(
-        /^ottla (?:ps|status|logs|completion|\w+ (?:list|ls|ps|status|logs|config|port)|dump-log)\b/,
-      );
   }
   expect(suggested).toBeGreaterThan(50);
 });

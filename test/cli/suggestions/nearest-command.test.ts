@@ -89,6 +89,10 @@ test('the hint names the options that it leaves out, and for an unknown instance
   expect((await ottla('logs payments')).stderr).toContain('Instances: demo\n');
 });
 
+test('the name of a profile is not lost to a switch with a similar name', async () => {
+  expect((await ottla('compose confg --profile prod')).stderr).not.toContain('--profiles');
+});
+
 test('each command of a pipeline gets the cluster, and names are quoted', async () => {
   expect((await ottla('--profile prod copy payments audit')).stderr).toMatch(
     /consume .* --profile prod \| .* --profile prod\n$/,
