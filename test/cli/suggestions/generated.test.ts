@@ -10,6 +10,7 @@ import { loadTemplates } from '../../../src/cli/suggestions/templates.ts';
 import { SYNONYMS, stem, stemsOf } from '../../../src/cli/suggestions/vocabulary.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { splitWords } from '../../../src/local/compose/document/command-words.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { TestIo } from '../../support/tool-io.ts';
 
@@ -25,7 +26,7 @@ const declaredWords = templates.flatMap(({ names, keywords, summary, purpose }) 
   ...purpose,
 ]);
 
-const ROUNDS = Number(process.env['OTTLA_SUGGESTION_ROUNDS'] ?? 250);
+const ROUNDS = Number(process.env['OTTLA_SUGGESTION_ROUNDS'] ?? (IS_FULL_RUN ? 1000 : 80));
 const DELETION_WORD =
   /\b(?:del|delete|remove|rm|rmdir|drop|destroy|erase|nuke|forget|purge|prune|wipe|empty|truncate|trim|clear|clean|flush|revoke|unset|decommission|drain|teardown|down|recreate|compact)\b/;
 const DELETING_LINE =
@@ -102,5 +103,5 @@ test('generated lines get valid and harmless suggestions', { timeout: ROUNDS * 5
       if (profile.length > 0) expect(stage, typed).toMatch(/ prod\b/);
     }
   }
-  expect(suggested).toBeGreaterThan(50);
+  expect(suggested).toBeGreaterThan(ROUNDS / 5);
 });

@@ -306,7 +306,7 @@ describe('a broker that cannot start prints the reason in one line, and ends wit
     expect(await failure(['--ephemeral', '--override', 'num.partitions=many'])).toContain(
       'Invalid value many for configuration num.partitions: Not a number of type INT',
     );
-    expect(await failure(['--ephemerl'])).toContain('Did you mean --ephemeral?');
+    expect(await failure(['--ephemerl'])).toContain('Did you mean: ottla serve --ephemeral\n');
     expect(await failure(['--ephemeral', '--data-dir', '/x'])).toContain('--ephemeral keeps no data');
   });
 });
