@@ -15,7 +15,7 @@ export interface Token {
   readonly stems: readonly string[];
   /** True for the word or option that was rejected. */
   readonly isUnknown: boolean;
-  /** True for a word such as `cluster` in `create cluster lab`: it follows the verb, precedes a name, and is a command. */
+  /** True when the word names the kind of resource, as `cluster` does in `create cluster lab`. It is then not the name of a topic. */
   readonly isNoun: boolean;
   /** The command or subcommand that this word is, if it precedes the unknown one. */
   readonly command: Command | undefined;
