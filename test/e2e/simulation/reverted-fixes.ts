@@ -698,4 +698,10 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: '(isEmpty || !this.#correctIndex(open, isAbortMarker(scanner)))',
     to: '!isEmpty && !this.#correctIndex(open, isAbortMarker(scanner))',
   },
+  {
+    name: 'a deleted segment of a backup replaces the next one with its truncated records',
+    file: `${LOG}/recovery/leftover-segments.ts`,
+    from: ' && isInLog)',
+    to: ')',
+  },
 ];

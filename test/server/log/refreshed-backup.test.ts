@@ -307,6 +307,38 @@ describe('truncated records that are back', () => {
     broker.start();
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2', '2:3'], []]);
   });
+
+  test("give way to the next segment below the cleaner's checkpoint, when their own segment was deleted", () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1 b=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.log.roll();
+    broker.add('b=2 c=3', 1);
+    broker.log.deleteRecordsBefore(2);
+    broker.compact();
+    expect(broker.log.segmentBaseOffsets).toEqual([1, 3]);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log, 2), broker.log.corruptions]).toEqual([['2:3'], []]);
+  });
+
+  test('give way to a merged segment of an older epoch, which the leader epochs confirm', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    broker.log.roll();
+    broker.add('b=old c=old', 2);
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    broker.add('b=2', 1);
+    broker.compact();
+    expect(broker.log.segmentBaseOffsets).toEqual([0, 2]);
+    broker.manager.close(1);
+    refresh();
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2'], []]);
+  });
 });
 
 test('a gap from an interrupted pass moves nothing aside, although the epochs start late', () => {

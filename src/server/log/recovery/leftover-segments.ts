@@ -7,6 +7,7 @@ import { attempt } from '../../../common/base/errors.ts';
 import * as batch from '../../../common/records/record-batch.ts';
 import { forEachRecord } from '../../../common/records/record-cursor.ts';
 import { suffixedLogDirPath } from '../directories/directory-removal.ts';
+import type { LeaderEpochCache } from '../leader-epoch-cache.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { hasValidCrc } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
@@ -20,6 +21,7 @@ import { type LastHeader, readLastHeader } from './segment-tail.ts';
 export function findMergedSegments(
   segments: readonly LogSegment[],
   cleanedOffset: number,
+  epochs: LeaderEpochCache,
   onOverlap: (segment: LogSegment) => void,
 ): LogSegment[] {
   const merged = new Set<LogSegment>();
@@ -42,7 +44,9 @@ export function findMergedSegments(
     const isSameWrite = copy !== undefined && batch.partitionLeaderEpoch(copy.buffer, copy.at) === last.leaderEpoch;
     const whole = readLastHeader(segment, segment.sizeBytes, 0);
     const followsGap = isSameWrite && typeof whole !== 'string' && whole.expectedOffset !== whole.firstOffset;
-    const isCleaned = last.lastOffset < cleanedOffset || followsGap;
+    // A segment below the checkpoint may itself be from a backup, and end with records that were truncated.
+    const isInLog = isSameWrite || epochs.epochForOffset(last.lastOffset) === last.leaderEpoch;
+    const isCleaned = (last.lastOffset < cleanedOffset && isInLog) || followsGap;
     for (const other of covered) {
       const own = readLastHeader(other, other.sizeBytes);
       const isOlder =

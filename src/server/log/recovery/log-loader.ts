@@ -112,7 +112,7 @@ export class LogLoader {
     // These explain the indexes without a segment, so they stay until those are gone.
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name);
     this.#setAside(
-      findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0, (segment) =>
+      findMergedSegments(this.#segments, this.#options.cleanedOffset ?? 0, this.#epochs, (segment) =>
         this.#withCorruptIndexes.add(segment),
       ),
       'compaction or a truncation has replaced',
