@@ -16,6 +16,7 @@ import {
 import type { BrokerServer } from '../../../src/server/broker/broker-server.ts';
 import { batchOf } from '../../support/batches.ts';
 import { type FailingDisk, failingDisk } from '../../support/failing-disk.ts';
+import { hasDiagnostics } from '../../support/listener-modes.ts';
 import { createTempDir, removeTempDir } from '../../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
@@ -207,9 +208,15 @@ test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', 
   await produceBatch(connection, 't', 0, ['a']);
 
   disk.fail('EIO');
-  // A leader notes in the file that it acknowledges records before they are replicated.
+  // The diagnostics note in the file that a leader acknowledges records before they are replicated.
   const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(['b']) }] }];
-  connection.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 30_000, topicData }).catch(() => {});
-  await until('the owner hears of it', () => errors.length > 0);
-  expect(errors.map(String)).toEqual([expect.stringContaining(directory)]);
+  const request = { acks: 1, timeoutMs: 30_000, topicData };
+  const errorCode = connection.send(produceRequest, produceResponse, 9, request).then(
+    ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode,
+    () => undefined,
+  );
+  if (hasDiagnostics()) {
+    await until('the owner hears of it', () => errors.length > 0);
+    expect(errors.map(String)).toEqual([expect.stringContaining(directory)]);
+  } else expect([await errorCode, errors]).toEqual([0, []]);
 });
