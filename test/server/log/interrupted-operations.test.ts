@@ -163,6 +163,25 @@ test('a known loss stays as large as it was, also when a full disk rejects its f
   expect(broker.manager.lostLogs.endOffsetOf('t-0')).toBe(2);
 });
 
+test.each([
+  ['empty', '', 3],
+  ['cut off', '0\n1\nt 0', 3],
+  // Then the log may have been truncated.
+  ['intact', '0\n1\nt 0 1\n', undefined],
+])('the recovery point shows a lost end only without the high watermarks: their file is %s', (_state, text, end) => {
+  const broker = new Broker();
+  for (const records of ['a=1', 'b=2 c=3']) {
+    broker.log.roll();
+    broker.add(records);
+  }
+  broker.manager.close(1);
+  broker.disk.remove(CLEAN_SHUTDOWN);
+  for (const suffix of ['.log', '.index', '.timeindex']) broker.disk.remove(pathOf(1, suffix));
+  broker.disk.writeFileAtomically('/data/replication-offset-checkpoint', text);
+  broker.start();
+  expect([broker.log.logEndOffset, broker.manager.lostLogs.endOffsetOf('t-0')]).toEqual([1, end]);
+});
+
 test('a kill at any step of a start does not turn an interrupted deletion into a loss', () => {
   const broker = new Broker();
   const { disk, clock } = broker;

@@ -69,6 +69,8 @@ export class DataDirectory {
   readonly #highWatermarks: OffsetCheckpoint;
   readonly #cleanerOffsets: OffsetCheckpoint;
   readonly #checkpoints: readonly OffsetCheckpoint[];
+  /** That file is not synced, so a power failure can tear it. */
+  readonly #hasLostHighWatermarks: boolean;
 
   /** Locks and reads a data directory. Throws KAFKA_STORAGE_ERROR when it is in use or not formatted. */
   constructor(environment: LogEnvironment, limits: DirectoryLimits) {
@@ -103,6 +105,7 @@ export class DataDirectory {
     this.#highWatermarks = new OffsetCheckpoint(filePool, `${path}/${REPLICATION_OFFSET_CHECKPOINT}`, false);
     this.#cleanerOffsets = new OffsetCheckpoint(filePool, `${path}/${CLEANER_OFFSET_CHECKPOINT}`, true);
     this.#checkpoints = [this.#recoveryPoints, this.#logStartOffsets, this.#highWatermarks, this.#cleanerOffsets];
+    this.#hasLostHighWatermarks = this.initialOffsets.highWatermarks.size === 0 && this.#isTorn(this.#highWatermarks);
     // Kafka also creates this file at once. A corrupt file is emptied, so that it is not reported at each start.
     if (this.initialOffsets.cleanerOffsets.size === 0) {
       const cleanerPath = `${path}/${CLEANER_OFFSET_CHECKPOINT}`;
@@ -154,8 +157,13 @@ export class DataDirectory {
   /** True when the recovery points are damaged, or missing although the checkpoint that is written after them exists. */
   hasLostRecoveryPoints(): boolean {
     const { fileSystem } = this.#environment;
-    const { path } = this.#recoveryPoints.file;
-    if (!fileSystem.exists(path)) return fileSystem.exists(this.#logStartOffsets.file.path);
+    if (!fileSystem.exists(this.#recoveryPoints.file.path)) return fileSystem.exists(this.#logStartOffsets.file.path);
+    return this.#isTorn(this.#recoveryPoints);
+  }
+
+  #isTorn({ file: { path } }: OffsetCheckpoint): boolean {
+    const { fileSystem } = this.#environment;
+    if (!fileSystem.exists(path)) return false;
     const text = fileSystem.readFile(path).toString();
     return text === '' || parseCheckpointRows(text, 3) === undefined;
   }
@@ -172,7 +180,9 @@ export class DataDirectory {
     const isEmpty = (log?.sizeBytes ?? 0) === 0;
     if (isEmpty && !this.hadCleanShutdown && this.deletedLogs.has(name)) return 0;
     // It can also come after a truncation, which may go below the recovery point, but not below the high watermark.
-    const recoveryPoint = isEmpty ? (this.initialOffsets.recoveryPoints.get(name) ?? 0) : 0;
+    // Without the high watermarks, a loss must be assumed, because a leader that lacks records makes its followers drop them.
+    const recoveryPoint =
+      isEmpty || this.#hasLostHighWatermarks ? (this.initialOffsets.recoveryPoints.get(name) ?? 0) : 0;
     return Math.max(recoveryPoint, this.initialOffsets.highWatermarks.get(name) ?? 0);
   }
 
