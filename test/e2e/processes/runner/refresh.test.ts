@@ -66,6 +66,7 @@ function projectWithRunner() {
   for (const path of [
     'vitest.config.ts',
     'test/tiers',
+    'test/support/full-run.ts',
     'test/support/repeat.ts',
     'test/runner',
     'test/support/load-tolerant-clock.ts',
