@@ -11,9 +11,9 @@ import type { Coverage } from '../../simulation/coverage.ts';
 import { BranchTally, MIN_SEEDS } from '../../simulation/rare-branches.ts';
 import { runScenario } from '../../simulation/scenario.ts';
 
-/** Each seed has a limit of CPU time. This one must be enough for a quarter of a slow processor. */
-const LIMIT_MS = 1_800_000;
 const SEEDS = IS_FULL_RUN ? MIN_SEEDS : 26;
+/** Each seed has a limit of CPU time. This one must be enough for a quarter of a slow processor. */
+const LIMIT_MS = IS_FULL_RUN ? 7_200_000 : 1_800_000;
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 
 /** Runs the simulation in a process of its own. There the tests' own code is bundled, too, which makes it faster. */
