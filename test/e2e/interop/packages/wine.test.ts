@@ -146,6 +146,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       const noteFile = join(notes, `${noted['pid']}.json`);
       await until('the node has written its note', () => existsSync(noteFile) && readFileSync(noteFile).length > 0);
       const note = readJson(noteFile);
+      const lock = readJson(pathOf('data/.lock'));
       change(pathOf('process.json'), { startedAt: '', config: undefined });
       await ottla(['cluster', 'stop', ...inDirectory]);
       expect(readFileSync(pathOf('node.log'), 'utf8')).toMatch(/---- stopped ----\n$/);
@@ -156,8 +157,9 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
         setInterval(() => require('node:fs').existsSync('dismissed') && process.exit(0), 50);`,
       );
       const { pid } = await printedBy(bystander);
-      change(pathOf('data/.lock'), { pid });
       for (const startedAt of ['', noted['startedAt']]) {
+        // Each stop removes the lock file.
+        writeFileSync(pathOf('data/.lock'), JSON.stringify({ ...lock, pid }));
         writeFileSync(pathOf('process.json'), JSON.stringify({ ...noted, pid, startedAt }));
         writeFileSync(noteFile, JSON.stringify({ ...note, pid, startedAt }));
         await ottla(['cluster', 'stop', ...inDirectory]);
