@@ -121,6 +121,8 @@ export function licensesOfProgram({ isNative }) {
  * @param {string} licenses
  */
 export function expressionOf(licenses) {
-  const all = new Set([manifest.license, ...(licenses.match(/(?<=^License: ).+/gm) ?? []).sort()]);
-  return Array.from(all, (license) => (license.includes(' OR ') ? `(${license})` : license)).join(' AND ');
+  const terms = (licenses.match(/(?<=^License: ).+/gm) ?? []).flatMap((expression) =>
+    expression.includes(' OR ') ? `(${expression})` : expression.split(' AND '),
+  );
+  return [...new Set([manifest.license, ...terms.sort()])].join(' AND ');
 }

@@ -183,7 +183,8 @@ for path in sys.argv[2:]: print(xml.parse(sys.argv[1]).findtext('{*}' + path.rep
     expect(named?.sort()).toEqual([...files.keys()].filter((path) => path.includes('/licenses/')).sort());
     const ofNative = count === 0 ? [] : ['Apache-2.0 WITH LLVM-exception', 'BSL-1.0', 'Unicode-3.0'];
     const licenses = /^License-Expression: (.*)/m.exec(metadata)?.[1]?.split(' AND ');
-    expect(licenses?.sort()).toEqual(['Apache-2.0', 'BSD-3-Clause', 'ISC', 'MIT', ...ofNative].sort());
+    const ofJq = ['BSD-2-Clause', 'ICU', 'dtoa'];
+    expect(licenses?.sort()).toEqual(['Apache-2.0', 'BSD-3-Clause', 'ISC', 'MIT', ...ofJq, ...ofNative].sort());
   });
 
   test.each([
