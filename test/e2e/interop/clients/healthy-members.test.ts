@@ -47,7 +47,8 @@ describe.skipIf(isMissing(...CLIENTS.flatMap(({ needs }) => needs)))('healthy me
   beforeAll(async () => {
     for (const client of CLIENTS) await client.build?.(directory);
   });
-  // The tests mostly wait. In the full run, each has too many processes to share the machine.
+  // The tests mostly wait. In the full run, each has too many processes to share the machine: a starved proxy delays a reconnect
+  // by over a second, which the leniencies do not cover (docs/internals/broker-details.md).
   const scenario = IS_FULL_RUN ? test : test.concurrent;
 
   scenario('the broker stalls for up to 3 s while members join', ({ expect }) =>
@@ -92,7 +93,7 @@ describe.skipIf(isMissing(...CLIENTS.flatMap(({ needs }) => needs)))('healthy me
 
   if (!IS_FULL_RUN) return;
 
-  test.concurrent('members join over a link with a round trip of 400 ms', ({ expect }) =>
+  test('members join over a link with a round trip of 400 ms', ({ expect }) =>
     expectNoHarm(expect, {
       clients: CLIENTS,
       size: 3,
@@ -103,7 +104,7 @@ describe.skipIf(isMissing(...CLIENTS.flatMap(({ needs }) => needs)))('healthy me
       },
     }));
 
-  test.concurrent('a KIP-848 group of librdkafka grows to 12 while the broker stalls', ({ expect }) => {
+  test('a KIP-848 group of librdkafka grows to 12 while the broker stalls', ({ expect }) => {
     const stallsMs = Array.from({ length: 11 }, (_, i) => STALLS_MS[i % STALLS_MS.length] ?? 0);
     return expectNoHarm(expect, {
       clients: [LIBRDKAFKA_KIP_848],
