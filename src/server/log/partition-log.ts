@@ -480,6 +480,11 @@ export class PartitionLog {
     return this.#core.producers.get(producerId) !== undefined;
   }
 
+  /** The offset after the last known batch of a producer; 0 without one. */
+  producerEndOffset(producerId: number): number {
+    return (this.#core.producers.get(producerId)?.batches.at(-1)?.lastOffset ?? -1) + 1;
+  }
+
   hasOngoingTransaction(producerId: number, producerEpoch: number): boolean {
     const entry = this.#core.producers.get(producerId);
     return entry?.transactionFirstOffset !== undefined && entry.producerEpoch === producerEpoch;

@@ -704,4 +704,16 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: ' && isInLog)',
     to: ')',
   },
+  {
+    name: 'the recovery point does not show a lost end when the high watermarks are torn',
+    file: `${LOG}/directories/data-directory.ts`,
+    from: 'isEmpty || this.#hasLostHighWatermarks ?',
+    to: 'isEmpty ?',
+  },
+  {
+    name: "a leader rejects the batch after a producer's damaged one as out of order",
+    file: `${BROKER}/partitions/partition.ts`,
+    from: 'if (isSequenceGap && ',
+    to: 'if (false && ',
+  },
 ];

@@ -208,7 +208,7 @@ export class CoordinatorHost {
           offset = Math.max(offset, log.logStartOffset);
           const read = log.readSkippingCorruption(offset, readBytes);
           // Without one of its records, a coordinator could abort a committed transaction or deliver accepted records again.
-          if (mayBeRepaired(partition, offset) && clock.monotonicMs() < skipCorruptionAtMs) {
+          if (partition.mayBeRepaired(offset) && clock.monotonicMs() < skipCorruptionAtMs) {
             clock.schedule(LOAD_RETRY_MS, loadChunk, true);
             return;
           }
@@ -232,7 +232,7 @@ export class CoordinatorHost {
         this.#options.logger.error(`${partition} cannot be loaded by its coordinator`, error);
         const isDiskError = error instanceof KafkaError && error.errorName === 'KAFKA_STORAGE_ERROR';
         const isCorruption = error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE';
-        if (isDiskError || (isCorruption && mayBeRepaired(partition, offset))) this.#loadLater(partition, loader);
+        if (isDiskError || (isCorruption && partition.mayBeRepaired(offset))) this.#loadLater(partition, loader);
         else loader.fail(error);
       }
     };
@@ -251,9 +251,4 @@ export class CoordinatorHost {
     this.#isShutDown = true;
     for (const runtime of this.#runtimes.values()) runtime.shutdown();
   }
-}
-
-/** True when the log has a corrupt range from `offset` on, and another replica may have those records. */
-function mayBeRepaired({ log, registration }: Partition, offset: number): boolean {
-  return registration.replicas.length > 1 && log.corruptions.some(({ nextOffset }) => nextOffset > offset);
 }

@@ -5,7 +5,7 @@ import { rareBranch } from '../../../common/base/simulation-hooks.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
 import { checkExpectedOffset } from '../../../common/records/conditional-batch.ts';
-import { isControl } from '../../../common/records/record-batch.ts';
+import { isControl, producerId } from '../../../common/records/record-batch.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
 import {
   type AppendOptions,
@@ -309,8 +309,19 @@ export class Partition {
     } catch (error) {
       // The records stay in the log when only their sync has failed.
       if (this.log.logEndOffset !== logEndOffset) this.onOffsetsChanged();
+      const isSequenceGap = error instanceof KafkaError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER';
+      // The missing sequences may be in a corrupt range. That error is fatal for some producers, so they get one that all retry.
+      if (isSequenceGap && batches.some((it) => this.mayBeRepaired(this.log.producerEndOffset(producerId(it, 0)))))
+        throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `${this} has to repair the producer's previous batch first`);
       throw error;
     }
+  }
+
+  /** True when the log has a corrupt range from `offset` on, and another replica may have those records. */
+  mayBeRepaired(offset: number): boolean {
+    const { corruptions, logStartOffset } = this.log;
+    const from = Math.max(offset, logStartOffset);
+    return this.#registration.replicas.length > 1 && corruptions.some(({ nextOffset }) => nextOffset > from);
   }
 
   /**

@@ -2,11 +2,13 @@
  * Goal: records that a disk has damaged are restored from another in-sync replica, on leaders and on followers. Until then
  * a read of them fails. When no other replica has them, the log continues without them.
  */
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import type { KafkaError } from '../../../../../src/common/base/kafka-error.ts';
 import { silentLogger } from '../../../../../src/common/base/logger.ts';
 import * as recordBatch from '../../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
 import { CoordinatorHost } from '../../../../../src/server/broker/partitions/coordinator-host.ts';
+import { batchOf } from '../../../../support/batches.ts';
 import { ReplicaCluster } from './replica-cluster.ts';
 
 const clusters: ReplicaCluster[] = [];
@@ -184,4 +186,58 @@ test.each([
   if (isOtherBack) cluster.start(2);
   await cluster.until('it has loaded', () => loader.finish.mock.calls.length > 0, 130_000);
   expect(values.join('').replace(/[<>]/g, '')).toBe(expected);
+});
+
+// Found by the simulation. librdkafka's idempotent producer treats OUT_OF_ORDER_SEQUENCE_NUMBER as fatal.
+describe("a leader that cannot read a producer's last batch", () => {
+  /** Broker 1 leads alone. Offset 2, the second batch of producer 7, is damaged. Producer 8 has written after it. */
+  async function damagedLeader(replicas: number[]) {
+    const cluster = await clusterWithRecords(replicas, [['a']]);
+    const write = (producerId: number, baseSequence: number, producerEpoch = 0) => {
+      const batch = batchOf(['<<b>>'], { producerId, producerEpoch, baseSequence }, cluster.clock.nowMs());
+      try {
+        return cluster.get(1).partition().append([batch], 1, {}).baseOffset;
+      } catch (error) {
+        return (error as KafkaError).errorName;
+      }
+    };
+    expect([write(7, 0), write(7, 1), write(8, 0, 1), write(8, 1, 1)]).toEqual([1, 2, 3, 4]);
+    await cluster.run(1000);
+    for (const id of replicas.toReversed()) {
+      cluster.get(id).partition().log.flush();
+      cluster.get(id).logManager.checkpoint();
+      cluster.kill(id);
+      if (id !== 1) await cluster.until('it has left the ISR', () => cluster.registration().isr.length === 1);
+    }
+    damage(cluster, 1, A_RECORD, Buffer.from([0xff]));
+    cluster.disk(1).remove('/simulated-1/t-0/00000000000000000004.snapshot');
+    cluster.start(1);
+    const { log } = (await cluster.untilLed()).partition();
+    expect(log.corruptions).toMatchObject([{ firstOffset: 2, nextOffset: 3 }]);
+    return { cluster, log, write };
+  }
+
+  test('lets the producer retry its next batch until the repair', async () => {
+    const { cluster, log, write } = await damagedLeader([1, 2]);
+    expect([write(7, 2), write(7, 3)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'NOT_LEADER_OR_FOLLOWER']);
+    cluster.start(2);
+    await cluster.until('the damage is repaired', () => log.corruptions.length === 0, 120_000);
+    expect([write(7, 3), write(7, 2)]).toEqual(['OUT_OF_ORDER_SEQUENCE_NUMBER', 5]);
+  });
+
+  test('keeps the errors that the damage does not explain', async () => {
+    const { write } = await damagedLeader([1, 2]);
+    expect([write(8, 3, 1), write(7, 2, -1)]).toEqual(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'INVALID_PRODUCER_EPOCH']);
+  });
+
+  test('does not let it wait when there is no other replica', async () => {
+    const { write } = await damagedLeader([1]);
+    expect(write(7, 2)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  });
+
+  test('does not let it wait for records that were deleted', async () => {
+    const { log, write } = await damagedLeader([1, 2]);
+    log.advanceLogStartOffset(3);
+    expect(write(7, 2)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  });
 });
