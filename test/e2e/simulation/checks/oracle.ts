@@ -27,7 +27,8 @@ interface WatchedReplica {
   ledEpoch: number;
   ledHighWatermark: number;
   ledLogStartOffset: number;
-  wasUnderMinIsr: boolean;
+  /** The partition epoch at the last check, if the ISR was below min.insync.replicas. */
+  underMinIsrEpoch: number | undefined;
   logStartOffset: number;
   logEndOffset: number;
   sizeBytes: number;
@@ -161,7 +162,7 @@ export class PartitionOracle implements ClusterObserver {
       ledEpoch: -1,
       ledHighWatermark: 0,
       ledLogStartOffset: 0,
-      wasUnderMinIsr: false,
+      underMinIsrEpoch: undefined,
       logStartOffset: -1,
       logEndOffset: -1,
       sizeBytes: -1,
@@ -326,9 +327,12 @@ export class PartitionOracle implements ClusterObserver {
     // Only this lets the controller elect a replica that has left a small ISR (KIP-966).
     const minSize = Math.min(this.#cluster.minInsyncReplicas, partition.registration.replicas.length);
     const isUnderMinIsr = partition.isr.length < minSize;
-    if (hasLed && highWatermark > ledHighWatermark && isUnderMinIsr && replica.wasUnderMinIsr)
+    // One event can bring the leader two changes: an ISR that is large enough, and a small one again.
+    const partitionEpoch = partition.leadership?.partitionEpoch ?? -1;
+    const staysUnderMinIsr = isUnderMinIsr && partitionEpoch - (replica.underMinIsrEpoch ?? -Infinity) < 2;
+    if (hasLed && highWatermark > ledHighWatermark && staysUnderMinIsr)
       throw new Error(`${partition} on ${node.host} commits records with the ISR ${partition.isr}`);
-    replica.wasUnderMinIsr = isUnderMinIsr;
+    replica.underMinIsrEpoch = isUnderMinIsr ? partitionEpoch : undefined;
     replica.ledEpoch = leaderEpoch;
     replica.ledHighWatermark = highWatermark;
     replica.ledLogStartOffset = logStartOffset;
