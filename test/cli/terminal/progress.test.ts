@@ -158,7 +158,7 @@ test('an empty write, which only checks for a reader, leaves the status line', a
   statusLine(tty, [stdout])('Waiting');
   stdout.write('');
   await stdout.drained();
-  expect(String(tty.read())).toBe(`${CLEAR_LINE}Waiting`);
+  expect(String(tty.read(tty.readableLength))).toBe(`${CLEAR_LINE}Waiting`);
 });
 
 test('a status line on a shared terminal fills its row, and leaves an empty one', () => {
@@ -166,5 +166,5 @@ test('a status line on a shared terminal fills its row, and leaves an empty one'
   const show = statusLine(tty, [], () => true);
   show('Waiting');
   show('');
-  expect(String(tty.read())).toBe(`${CLEAR_LINE}Waiting   ${CLEAR_LINE}`);
+  expect(String(tty.read(tty.readableLength))).toBe(`${CLEAR_LINE}Waiting   ${CLEAR_LINE}`);
 });
