@@ -99,6 +99,7 @@ export async function tarball(): Promise<string> {
 
 const PROGRAMS = {
   newestNode: ['runtimes', 'node-newest/bin/node'],
+  node20: ['runtimes', 'node-20/bin/node'],
   node18: ['runtimes', 'node-18/bin/node'],
   deno: ['runtimes', '@deno/linux-x64-glibc/deno'],
   bun: ['runtimes', '@oven/bun-linux-x64/bin/bun'],

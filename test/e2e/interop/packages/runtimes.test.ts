@@ -1,4 +1,4 @@
-/** Goal: the newest Node, Bun and Deno run the main job, and a Node that is too old is told so in one sentence. */
+/** Goal: the oldest and the newest Node, Bun and Deno run the main job, and a Node that is too old is told so in one sentence. */
 import { readdirSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -22,8 +22,8 @@ beforeAll(async () => {
 });
 afterAll(() => removeTempDir(project));
 
-test('the newest Node runs the main job', async () => {
-  const node = await program('newestNode');
+test.each(['node20', 'newestNode'] as const)('%s runs the main job', async (name) => {
+  const node = await program(name);
   const env = { PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` };
   await cleanMainJob(project, { runtime: [node], command: [join(project, 'node_modules/.bin/ottla')], env });
   const caches = readdirSync(join(project, 'cache'), { recursive: true }).join(' ');

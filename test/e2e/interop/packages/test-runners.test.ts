@@ -201,7 +201,7 @@ if (IS_FULL_RUN) {
         base,
       );
       const vitest = [
-        version === '3' ? process.execPath : await program('newestNode'),
+        await program(version === '3' ? 'node20' : 'newestNode'),
         'node_modules/vitest/vitest.mjs',
         'run',
       ];
@@ -286,7 +286,7 @@ if (IS_FULL_RUN) {
     await vitest.rerunTestSpecifications(await vitest.globTestSpecifications());
     await vitest.close();`,
     );
-    const node = version === '3' ? process.execPath : await program('newestNode');
+    const node = await program(version === '3' ? 'node20' : 'newestNode');
     const { stdout, stderr, code } = await run(node, ['watch.mjs'], {
       cwd: join(project, directory),
       env: { NO_COLOR: '1' },
