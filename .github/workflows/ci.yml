@@ -24,7 +24,7 @@ jobs:
     runs-on: ubuntu-latest
     # The tests need root on Debian 12, and create namespaces and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: ${{ inputs.full && 310 || 90 }}
     steps:
@@ -33,6 +33,12 @@ jobs:
           # Earlier releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
       - uses: mamba-org/setup-micromamba@v3
+      # The builds of actions/setup-python do not run on Debian 12.
+      - run: micromamba create --yes --prefix /opt/python --channel conda-forge python=3.15 && echo /opt/python/bin >> "$GITHUB_PATH"
       - run: chown -R root:root . "$HOME"
       - run: .ci/run ${{ inputs.full && 'full' || '' }} ${{ matrix.parts }}

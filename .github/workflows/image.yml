@@ -41,18 +41,18 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: '24'
+          node-version: '26'
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
       - uses: actions/setup-go@v6
         with:
           go-version-file: test/e2e/image/modules/go/go.mod
           cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.13'
+          python-version: '3.15'
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: '8.0'

@@ -35,12 +35,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: '24'
+          node-version: '26'
           package-manager-cache: false
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
       - name: Check the secrets and variables before any registry gets the version
         run: |
           test -z "${MISSING// /}" || { echo "::error::docs/internals/releasing.md explains what is missing: $MISSING"; exit 1; }
@@ -74,7 +74,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v5
         with:
-          node-version: '24'
+          node-version: '26'
           package-manager-cache: false
       - uses: actions/download-artifact@v7
         with:

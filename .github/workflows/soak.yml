@@ -13,7 +13,7 @@ jobs:
   soak:
     runs-on: ubuntu-latest
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init
     timeout-minutes: 90
     steps:
@@ -22,7 +22,13 @@ jobs:
           # The lifecycle model builds earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
       - uses: mamba-org/setup-micromamba@v3
+      # The builds of actions/setup-python do not run on Debian 12.
+      - run: micromamba create --yes --prefix /opt/python --channel conda-forge python=3.15 && echo /opt/python/bin >> "$GITHUB_PATH"
       - run: chown -R root:root . "$HOME" && npm ci && .ci/install
       - run: npm run soak -- --minutes 60
         env:

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from
 import { dirname, join } from 'node:path';
 import { isMissing, repository, run } from '../../support/processes.ts';
 
-/** Each of these packages is in node:24-slim, so the base cannot hide that a program is missing there. */
+/** Each of these packages is in node:26-slim, so the base cannot hide that a program is missing there. */
 const PACKAGES = 'bash coreutils dash grep gzip hostname mawk sed tar util-linux';
 
 /** Writes the base into the directory $1, with the Node $2 and the npm $3. */

@@ -2,14 +2,14 @@
 # A real Docker engine in a small Debian guest under qemu's software emulation, to check the image by hand where no engine runs.
 #
 #   guest.sh build DIR          makes the guest's disk, from the Debian mirror in apt's sources.
-#   guest.sh base DIR NODE      makes DIR/base.tar, a stand-in for node:24-slim, with the program NODE and the npm on the PATH.
+#   guest.sh base DIR NODE      makes DIR/base.tar, a stand-in for node:26-slim, with the program NODE and the npm on the PATH.
 #   guest.sh image DIR          builds the image on that base with buildah, from the cache that `npm ci` has filled.
 #   guest.sh start DIR          boots the guest, waits for its engine, and prints the variables for Docker's clients.
 #   guest.sh load DIR           gives the image to the engine, as ottla:latest.
 #   guest.sh steps DIR NAME...  runs these steps of .github/workflows/image.yml.
 #   guest.sh stop DIR           ends the guest. Every start begins with an empty engine.
 #
-# Run it as root, with a Node 24 binary as NODE. The step .NET is left out, because it needs a network:
+# Run it as root, with a Node 26 binary as NODE. The step .NET is left out, because it needs a network:
 #
 #   guest=test/e2e/image/guest.sh dir=/var/tmp/ottla-guest
 #   $guest build $dir && $guest base $dir NODE && $guest image $dir && $guest steps $dir Libraries
@@ -81,7 +81,7 @@ base() {
   bootstrap "$BASE_SUITE" "$root"
   install "$node" "$root/usr/local/bin/node"
   mkdir -p "$root/usr/local/lib/node_modules"
-  cp -r "$(dirname "$(realpath "$(command -v npm)")")/.." "$root/usr/local/lib/node_modules/npm"
+  cp -R "$(dirname "$(realpath "$(command -v npm)")")/.." "$root/usr/local/lib/node_modules/npm"
   for name in npm npx; do ln -s "../lib/node_modules/npm/bin/$name-cli.js" "$root/usr/local/bin/$name"; done
   chroot "$root" useradd --uid 1000 --user-group --create-home --shell /bin/bash node
   tar -C "$root" -cf "$dir/base.tar" .

@@ -17,6 +17,8 @@ const module = join(repository, 'test/e2e/interop/clients/franz-go');
 const program = join(repository, 'node_modules/.cache/ottla-franz-go/kgo.test');
 /** The tests that need a broker. */
 const PATTERN = '^Test(AddRemove|Client_|Consume|Direct|Group|HookPoll|Issue|Pause|Ping|Pooling|ShareGroup|Txn)';
+/** This one matches the pattern, but connects to an address of its own. */
+const WITHOUT_BROKER = '^TestGroupDropsPurgedTopic$';
 const CHAINS = 'E[Tt][Ll]$';
 /** Tests that must be among those that pass. */
 const CHAIN_NAMES = [
@@ -33,8 +35,13 @@ interface Choice {
   readonly names: readonly string[];
 }
 
-const ALL: Choice = { flags: [`-test.run=${PATTERN}`], names: [...CHAIN_NAMES, ...OTHER_NAMES] };
-const ON_ONE_BROKER: Choice = IS_FULL_RUN ? ALL : { flags: [...ALL.flags, `-test.skip=${CHAINS}`], names: OTHER_NAMES };
+const ALL: Choice = {
+  flags: [`-test.run=${PATTERN}`, `-test.skip=${WITHOUT_BROKER}`],
+  names: [...CHAIN_NAMES, ...OTHER_NAMES],
+};
+const ON_ONE_BROKER: Choice = IS_FULL_RUN
+  ? ALL
+  : { flags: [`-test.run=${PATTERN}`, `-test.skip=${WITHOUT_BROKER}|${CHAINS}`], names: OTHER_NAMES };
 const ON_CLUSTER: Choice = IS_FULL_RUN ? ALL : { flags: [`-test.run=${CHAINS}`], names: CHAIN_NAMES };
 
 describe.skipIf(isMissing('go'))('franz-go', () => {
