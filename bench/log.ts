@@ -97,7 +97,7 @@ function appendAndRead(recordBytes: number, totalBytes: number): void {
   log.updateHighWatermark(log.logEndOffset);
   const read = measure(() => {
     let bytes = 0;
-    for (let offset = 0; offset < log.logEndOffset; ) {
+    for (let offset = 0; offset < log.logEndOffset;) {
       const result = log.read(offset, 1024 * 1024, log.highWatermark, true);
       bytes += result.sizeBytes;
       offset = result.nextOffset;

@@ -2,8 +2,8 @@
 // TypeScript itself allows both for any object.
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SyntaxKind } from 'typescript/unstable/ast';
-import { API } from 'typescript/unstable/sync';
+import { SyntaxKind } from 'typescript/ast';
+import { API } from 'typescript/sync';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const FIXTURE = 'test/tidy/hint-misuses.ts';
@@ -30,7 +30,7 @@ function operandsOf(node) {
 }
 
 const api = new API({ cwd: root });
-const [{ program, checker }] = api.updateSnapshot({ openProjects: [`${root}tsconfig.json`] }).getProjects();
+const [{ program, checker }] = api.createSnapshot({ openProjects: [`${root}tsconfig.json`] }).getProjects();
 
 const resultsByTypeId = new Map();
 function hasHint(type) {

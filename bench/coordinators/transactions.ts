@@ -106,7 +106,7 @@ async function writeTransactions(
 
 async function readCommitted(connection: KafkaConnection, topic: string, partition: number): Promise<void> {
   const endOffset = (TRANSACTIONS / PRODUCERS) * (RECORDS_PER_TRANSACTION + 1);
-  for (let fetchOffset = 0; fetchOffset < endOffset; ) {
+  for (let fetchOffset = 0; fetchOffset < endOffset;) {
     const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
     const request = { isolationLevel: 1, maxWaitMs: 500, minBytes: 1, topics };
     const { responses } = await connection.send(fetchRequest, fetchResponse, 12, request);

@@ -57,11 +57,11 @@ async function produce(connection: KafkaConnection, records: Buffer): Promise<nu
 }
 
 async function consume(connection: KafkaConnection, firstOffset: number): Promise<void> {
-  for (let fetchOffset = firstOffset; ; ) {
+  for (let fetchOffset = firstOffset; ;) {
     const topics = [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 2 ** 20 }] }];
     const result = (await connection.send(fetchRequest, fetchResponse, 3, { topics })).responses[0]?.partitions[0];
     if (!result?.records?.length) throw new Error(`Fetch has no records, and the error ${result?.errorCode}`);
-    for (const message = new MessageCursor(result.records); message.next(); ) fetchOffset = message.offset + 1;
+    for (const message = new MessageCursor(result.records); message.next();) fetchOffset = message.offset + 1;
     if (fetchOffset === result.highWatermark) return;
   }
 }

@@ -193,7 +193,7 @@ export class KafkaClient {
     const { clock } = this.environment;
     const deadline = this.network.throttle.deadline(call.timeoutMs ?? this.config.defaultApiTimeoutMs);
     let lastError: unknown;
-    for (let tries = 0; ; ) {
+    for (let tries = 0; ;) {
       const connection = await this.assignNode(call.node, deadline(), call.name, lastError, wait);
       wait.recordProgress(clock.nowMs());
       try {

@@ -178,7 +178,7 @@ function abbreviate(text: string): string {
 function membersOf(object: string): Members {
   const members = new Map<string, string>();
   const reader = new JsonReader(object);
-  for (const kind = reader.enter(); kind === 'object' && reader.hasMember(); ) {
+  for (const kind = reader.enter(); kind === 'object' && reader.hasMember();) {
     const name = unquoted(reader.name());
     if (members.has(name)) throw new RecordFormatError(`it has the field ${abbreviate(JSON.stringify(name))} twice`);
     members.set(name, reader.uncheckedValue());

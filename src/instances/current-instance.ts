@@ -33,8 +33,7 @@ export interface DownInstance {
 
 /** Why the user may mean `rival`. `order` means that 0.7.0 would choose it. */
 export type Doubt<C, D> =
-  | { readonly kind: 'died' | 'stopped'; readonly rival: D }
-  | { readonly kind: 'order'; readonly rival: C };
+  { readonly kind: 'died' | 'stopped'; readonly rival: D } | { readonly kind: 'order'; readonly rival: C };
 
 export interface ExplicitChoice {
   readonly reason: 'named' | 'selected';

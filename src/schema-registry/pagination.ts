@@ -13,7 +13,7 @@ export async function fetchRemainingPages<T>(
   get: (path: string) => Promise<readonly T[]>,
 ): Promise<T[]> {
   const items = new Map<string, T>();
-  for (let page = firstPage; ; ) {
+  for (let page = firstPage; ;) {
     const sizeBefore = items.size;
     for (const item of page) items.set(JSON.stringify(item), item);
     if (items.size === sizeBefore) return [...items.values()];

@@ -93,7 +93,7 @@ export class CorruptibleBroker {
     const connection = await connectTo(this.address);
     const values: string[] = [];
     const errors = new Map<number, string>();
-    for (let fetchOffset = 0; fetchOffset < endOffset; ) {
+    for (let fetchOffset = 0; fetchOffset < endOffset;) {
       const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes }] }];
       const { responses } = await connection.send(fetchRequest, fetchResponse, 12, { isolationLevel: 1, topics });
       const { errorCode = -1, records, abortedTransactions } = responses[0]?.partitions[0] ?? {};

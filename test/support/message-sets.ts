@@ -69,7 +69,7 @@ export interface ParsedMessage {
 /** The complete messages of a set, with keys and values in latin1. Throws for a wrong CRC or size. */
 export function parseMessageSet(bytes: Buffer): ParsedMessage[] {
   const messages: ParsedMessage[] = [];
-  for (let at = 0; at + 12 <= bytes.length; ) {
+  for (let at = 0; at + 12 <= bytes.length;) {
     const end = at + 12 + bytes.readInt32BE(at + 8);
     if (end > bytes.length) break;
     if (bytes.readInt32BE(at + 12) !== CRC32.buf(bytes.subarray(at + 16, end))) throw new Error('a CRC is wrong');

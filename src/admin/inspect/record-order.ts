@@ -119,7 +119,7 @@ export function* mergePartitions<Head extends MergeHead>(
 
 function insertSorted<T>(items: T[], item: T, compare: (a: T, b: T) => number): void {
   let low = 0;
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >> 1;
     if (compare(items[middle] ?? item, item) < 0) low = middle + 1;
     else high = middle;

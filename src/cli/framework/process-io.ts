@@ -254,7 +254,7 @@ function fileStream(descriptor: number): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {
       try {
-        for (let at = 0; at < chunk.length; ) at += writeSync(descriptor, chunk, at);
+        for (let at = 0; at < chunk.length;) at += writeSync(descriptor, chunk, at);
       } catch (error) {
         return done(error as Error);
       }

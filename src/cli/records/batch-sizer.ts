@@ -56,7 +56,7 @@ export class BatchSizer {
   async *sliceInput(stream: AsyncIterable<unknown>): AsyncGenerator<Buffer> {
     for await (const chunk of stream) {
       const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const slice = bytes.subarray(at, at + (this.#inputBytes < SMALL_INPUT_BYTES ? SMALL_INPUT_BYTES : SLICE_BYTES));
         at += slice.length;
         yield slice;

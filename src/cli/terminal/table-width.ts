@@ -117,7 +117,7 @@ const TAB_WIDTH = 8;
  */
 export function truncateToLines(text: string, lineCount: number, columns: number): string | undefined {
   let [lines, used, colours] = [1, 0, 0];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     if (text[at] === ESCAPE) {
       at = text.indexOf('m', at) + 1 || text.length;
       colours++;

@@ -301,7 +301,7 @@ export function completeBatches(
 /** The position of the last complete batch of `records`; undefined when there is none. */
 function lastCompleteBatch(records: Buffer): number | undefined {
   let last: number | undefined;
-  for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
+  for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length;) {
     const size = batch.batchSizeBytes(records, at);
     if (size < batch.BATCH_HEADER_SIZE || at + size > records.length) break;
     last = at;

@@ -209,7 +209,7 @@ export class Fetcher {
 
   #deliver(visit: RecordVisitor, maxRecords: number): number {
     let count = 0;
-    for (let i = 0; i < this.#completedFetches.length && count < maxRecords; ) {
+    for (let i = 0; i < this.#completedFetches.length && count < maxRecords;) {
       const completedFetch = this.#completedFetches[i];
       if (completedFetch === undefined) break;
       if (completedFetch.partition.isPaused && !completedFetch.isStale) {

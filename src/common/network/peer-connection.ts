@@ -13,8 +13,7 @@ import type { SettingsReader } from './settings.ts';
 
 /** A response, or the error when there is none. */
 export type PeerResult<T> =
-  | { readonly response: T; readonly error?: undefined }
-  | { readonly error: KafkaError; readonly response?: undefined };
+  { readonly response: T; readonly error?: undefined } | { readonly error: KafkaError; readonly response?: undefined };
 
 export interface PeerConnectionOptions {
   readonly host: string;

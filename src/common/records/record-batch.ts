@@ -199,7 +199,7 @@ export function writeSubBatch(target: Buffer, buffer: Buffer, at: number, record
 
 /** The positions of the complete batches in bytes from a log. A fetch can end within a batch. */
 export function* batchesIn(bytes: Buffer): Generator<number, undefined> {
-  for (let at = 0; at + BATCH_HEADER_SIZE <= bytes.length; ) {
+  for (let at = 0; at + BATCH_HEADER_SIZE <= bytes.length;) {
     const sizeBytes = batchSizeBytes(bytes, at);
     if (sizeBytes < BATCH_HEADER_SIZE || at + sizeBytes > bytes.length) return;
     yield at;

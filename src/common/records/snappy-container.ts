@@ -64,7 +64,7 @@ export function decompressSnappy(
   }
   const blocks: Buffer[] = [];
   let total = 0;
-  for (let at = XERIAL_HEADER.length; at < compressed.length; ) {
+  for (let at = XERIAL_HEADER.length; at < compressed.length;) {
     if (blocks.length >= maxBlocks) throw corrupt(`more than ${maxBlocks} blocks in ${compressed.length} bytes`);
     if (at + 4 > compressed.length) throw corrupt('it ends within a block size');
     const size = compressed.readInt32BE(at);

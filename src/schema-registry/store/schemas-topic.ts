@@ -187,7 +187,7 @@ export class SchemasTopic {
   async #read({ client, fetcher }: Clients, end: number, visit: (cursor: RecordCursor) => boolean): Promise<boolean> {
     let isComplete = true;
     let bytesSinceYield = 0;
-    for (let idleMs = 0; isComplete && (fetcher.position(TOPIC, 0) ?? 0) < end; ) {
+    for (let idleMs = 0; isComplete && (fetcher.position(TOPIC, 0) ?? 0) < end;) {
       const count = await fetcher.poll(POLL_MS, (cursor) => {
         isComplete = visit(cursor);
         bytesSinceYield += cursor.valueLength;

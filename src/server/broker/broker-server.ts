@@ -347,7 +347,7 @@ export class BrokerServer {
     const { loader, clock } = this.#context;
     const { raft } = this.#components;
     const deadlineMs = clock.monotonicMs() + MAX_LOCAL_SYNC_WAIT_MS;
-    for (let checks = 0; checks < MAX_COMMIT_CHECKS && loader.lastAppliedOffset + 1 < raft.logEndOffset; ) {
+    for (let checks = 0; checks < MAX_COMMIT_CHECKS && loader.lastAppliedOffset + 1 < raft.logEndOffset;) {
       const isSyncing = raft.isLeader && raft.recoveryPoint < raft.logEndOffset && clock.monotonicMs() < deadlineMs;
       if (!isSyncing || this.#state.hasFailed) checks++;
       await new Promise<void>((done) => void clock.schedule(COMMIT_POLL_INTERVAL_MS, done));

@@ -144,7 +144,7 @@ export class LogAppender {
     this.#core.isDirty = true;
     const { indexIntervalBytes } = this.#core.config;
     for (const chunk of plan.chunks) {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const size = batch.batchSizeBytes(chunk, at);
         segment.index(batch.lastOffset(chunk, at), batch.maxTimestamp(chunk, at), position, size, indexIntervalBytes);
         at += size;

@@ -6,12 +6,7 @@ import { samePartition } from './partition-registration.ts';
 
 /** Parts of the image for which only the fact of a change is recorded, not the details. */
 export type ChangedPart =
-  | 'features'
-  | 'clientQuotas'
-  | 'scramCredentials'
-  | 'acls'
-  | 'delegationTokens'
-  | 'producerIds';
+  'features' | 'clientQuotas' | 'scramCredentials' | 'acls' | 'delegationTokens' | 'producerIds';
 
 /**
  * The changes that a set of records made to the image. The image already has the new state; this object has the names

@@ -51,8 +51,6 @@ import { buildSnapshot, MAX_BATCH_SIZE_BYTES } from './storage/snapshot-format.t
 import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
 import { VoterMonitor } from './voters/voter-monitor.ts';
 
-export type { RaftNodeOptions } from './raft-options.ts';
-
 /** A node's view of the quorum. */
 export interface QuorumStatus {
   readonly leader: LeaderAndEpoch;

@@ -62,7 +62,7 @@ describe.each([
     const url = `${await serve()}/_/records/page`;
     const offsets = direction === 'older' ? { 'orders-0': 1100, 'other-0': 1 } : {};
     const pages: RecordPage[] = [];
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const body = JSON.stringify({ query: 'not old', nowMs: 0, offsets, direction });
       const page = (await (await fetch(url, { method: 'POST', body })).json()) as RecordPage;
       expect(page.scanned).toBeGreaterThan(0);

@@ -113,7 +113,7 @@ async function pages(topic: Topic, pageSize: () => number, search = '', directio
   const ranges = await rangesToScan(query, topic.map(logOf));
   const offsets = direction === 'older' ? { ...endOffsetsOf(ranges) } : {};
   const options = { clock, query, direction, decoder, budgetMs: 1, timeSlicer: new TimeSlicer(clock) };
-  for (const names: string[] = []; ; ) {
+  for (const names: string[] = []; ;) {
     const page = await readPage(rangesFrom(ranges, offsets, direction), { ...options, limit: pageSize() });
     names.push(...page.records.map(nameOf));
     Object.assign(offsets, page.offsets);

@@ -22,7 +22,7 @@ describe('frames from a byte stream', () => {
     for (let round = 0; round < 50; round++) {
       const frames: Buffer[] = [];
       const splitter = new FrameSplitter(4000, (frame) => frames.push(frame));
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const length = 1 + random.int(round < 10 ? 6 : 5000);
         splitter.push(stream.subarray(at, at + length));
         at += length;

@@ -20,7 +20,7 @@ const below = seededRandom(seedOf(1)).int;
 /** Bytes with new runs and repetitions, of lengths up to `longest`. */
 function sample(size: number, longest: number): Buffer {
   const bytes = Buffer.alloc(size);
-  for (let at = 0; at < size; ) {
+  for (let at = 0; at < size;) {
     const distance = at > 0 && below(2) === 0 ? 1 + below(at) : 0;
     for (const end = Math.min(size, at + 1 + below(longest)); at < end; at++) {
       bytes[at] = distance === 0 ? below(256) : (bytes[at - distance] ?? 0);

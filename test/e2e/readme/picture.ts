@@ -25,7 +25,7 @@ export function rowsOf(line: string): string[] {
     const next = i === 0 ? name : CLASSES[parameter];
     if (next === undefined) throw new Error(`the picture cannot show ${JSON.stringify(line)}`);
     name = next;
-    for (let rest = part.slice(sequence.length); rest !== ''; ) {
+    for (let rest = part.slice(sequence.length); rest !== '';) {
       if (column === COLUMNS) rows.push('');
       column %= COLUMNS;
       const text = rest.slice(0, COLUMNS - column);

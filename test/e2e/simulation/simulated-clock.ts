@@ -110,7 +110,7 @@ export class SimulatedClock implements Clock {
 
   #push(event: Event): void {
     this.#heap.push(event);
-    for (let i = this.#heap.length - 1; i > 0; ) {
+    for (let i = this.#heap.length - 1; i > 0;) {
       const parent = (i - 1) >> 1;
       if (!this.#isBefore(this.#heap[i], this.#heap[parent])) return;
       this.#swap(i, parent);
@@ -122,7 +122,7 @@ export class SimulatedClock implements Clock {
     const last = this.#heap.length - 1;
     this.#swap(0, last);
     this.#heap.pop();
-    for (let i = 0; ; ) {
+    for (let i = 0; ;) {
       let least = i;
       for (const child of [2 * i + 1, 2 * i + 2]) {
         if (this.#isBefore(this.#heap[child], this.#heap[least])) least = child;

@@ -44,7 +44,7 @@ const GROUP_RESOURCE = 32;
 
 /** Repeats FindCoordinator, as clients do, until the group has a coordinator. */
 async function findCoordinator(connection: KafkaConnection): Promise<void> {
-  for (let errorCode = -1; errorCode !== ErrorCode.NONE; ) {
+  for (let errorCode = -1; errorCode !== ErrorCode.NONE;) {
     const body = { keyType: 0, coordinatorKeys: ['group'] };
     const found = await connection.send(findCoordinatorRequest, findCoordinatorResponse, 4, body);
     errorCode = found.coordinators[0]?.errorCode ?? -1;

@@ -57,7 +57,7 @@ function compactTwice(log: PartitionLog): void {
 
 function keysOf(log: PartitionLog): string[] {
   const keys: string[] = [];
-  for (let offset = 0; offset < log.logEndOffset; ) {
+  for (let offset = 0; offset < log.logEndOffset;) {
     const { chunks, nextOffset } = log.read(offset, 1 << 20, log.logEndOffset, true);
     forEachRecord(Buffer.concat(chunks), (cursor) => void keys.push(String(cursor.key())));
     offset = nextOffset;

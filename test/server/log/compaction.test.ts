@@ -60,7 +60,7 @@ function clean(log: PartitionLog, checkpoint?: number): number | undefined {
 
 function bytesOf(log: PartitionLog): Buffer {
   const chunks: Buffer[] = [];
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const result = log.read(offset, 1 << 20, log.logEndOffset, true);
     if (result.sizeBytes === 0) break;
     chunks.push(...result.chunks);

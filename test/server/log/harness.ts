@@ -71,7 +71,7 @@ export function values(count: number, bytes = 10, prefix = 'v'): string[] {
 /** Reads all records from `fromOffset` on, as `offset:value`. */
 export function contentsOf(log: PartitionLog, fromOffset = log.logStartOffset, maxBytes = 1 << 20): string[] {
   const contents: string[] = [];
-  for (let offset = fromOffset; offset < log.logEndOffset; ) {
+  for (let offset = fromOffset; offset < log.logEndOffset;) {
     const result = log.read(offset, maxBytes, log.logEndOffset, true);
     if (result.sizeBytes === 0) break;
     forEachRecord(Buffer.concat(result.chunks), (cursor) => {

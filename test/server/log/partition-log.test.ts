@@ -401,7 +401,7 @@ describe('a fetch larger than a segment', () => {
     for (let i = 0; i < 30; i++) leader.appendAsLeader(keyedBatchOf([`v${i}`.padEnd(50)]), 1);
     expect(leader.read(0, 100_000, 30, true).sizeBytes).toBeLessThanOrEqual(1000);
     const all: Buffer[] = [];
-    for (let offset = 0; offset < 30; ) {
+    for (let offset = 0; offset < 30;) {
       const result = leader.read(offset, 100_000, 30, true);
       all.push(...result.chunks);
       offset = result.nextOffset;

@@ -60,10 +60,10 @@ const values = (records: readonly RecordSummary[]) => records.map(({ value }) =>
 /** Follows a search to its end, also across its pauses. Returns all found records. */
 async function searchAll(broker: Served, query: string, before: string | null = ''): Promise<RecordSummary[]> {
   const found: RecordSummary[] = [];
-  for (let cursor = before; cursor !== null; ) {
+  for (let cursor = before; cursor !== null;) {
     const parameters = new URLSearchParams({ q: query, ...(cursor === '' ? {} : { before: cursor }) });
     const events = await EventReader.open(urlOf(broker, `/search?${parameters}`));
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       const event = await events.next<Partial<RecordsEvent & SearchProgress>>('records', 'progress');
       found.push(...(event.records ?? []));
       isOver = event.isFinished === true || typeof event.nextCursor === 'string';

@@ -43,7 +43,7 @@ test('a browser gets all topics first, then only those that changed', async () =
   expect(second).toMatchObject({ isFirst: false, removed: [], topics: [{ name: 'orders', recordCount: 2 }] });
   expect(second.topics[0]?.recordsPerSecond).toBeGreaterThan(0);
   expect(await send(broker, 'DELETE', '/payments')).toBeUndefined();
-  for (let removed: readonly string[] = []; !removed.includes('payments'); ) {
+  for (let removed: readonly string[] = []; !removed.includes('payments');) {
     ({ removed } = await stream.next<TopicsEvent>('topics'));
   }
 });

@@ -118,7 +118,7 @@ function positionFor(entries: readonly OffsetEntry[], offset: number): number {
 
 function maxTimestampOf(bytes: Buffer, cursor: RecordCursor): number {
   let max = batch.NO_TIMESTAMP;
-  for (cursor.open(bytes, 0); cursor.next(); ) max = Math.max(max, cursor.timestamp);
+  for (cursor.open(bytes, 0); cursor.next();) max = Math.max(max, cursor.timestamp);
   return max;
 }
 

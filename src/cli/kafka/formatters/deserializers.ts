@@ -148,7 +148,7 @@ function list(settings: DeserializerConfigLookup, innerSetting: string): Deseria
     const nulls = new Set<number>();
     for (let remaining = flag === 0 ? int() : 0; remaining > 0; remaining--) nulls.add(int());
     const items: string[] = [];
-    for (const count = int(); items.length < count; ) {
+    for (const count = int(); items.length < count;) {
       const size = flag === 1 ? int() : nulls.has(items.length) ? -1 : (ITEM_SIZES[type] ?? -2);
       items.push(size === -1 ? 'null' : read(take(size)));
     }

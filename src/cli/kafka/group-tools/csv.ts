@@ -141,7 +141,7 @@ function integer(cell: Cell | undefined, name: string, type: 'int' | 'long', kin
 
 function splitCells(line: string): Cell[] {
   const cells: Cell[] = [];
-  for (let at = 0; at <= line.length; ) {
+  for (let at = 0; at <= line.length;) {
     if (line[at] === '"') {
       const { text, end } = quotedCell(line, at);
       cells.push({ text, column: at + 1 });

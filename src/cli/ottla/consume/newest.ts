@@ -100,7 +100,7 @@ export async function newestRecords(
   options: NewestOptions,
 ): Promise<NewestRecords | undefined> {
   const tails = ranges.filter(({ from, to }) => from < to).map((range) => new PartitionTail(range));
-  for (let length = Math.ceil(options.count / tails.length) + 1; ; ) {
+  for (let length = Math.ceil(options.count / tails.length) + 1; ;) {
     const { records, exhausted } = merge(tails, options.count);
     let step: Step = { starts: new Map(exhausted.map((tail) => [tail, tail.scannedFrom - length])), length };
     if (exhausted.length > 0) length *= STEP_GROWTH_FACTOR;

@@ -128,7 +128,7 @@ function currentOwners(
 
 function balance(members: readonly AssignorMember[], assignment: Map<string, TopicPartition[]>): void {
   const listOf = (member: AssignorMember) => assignment.get(member.memberId) ?? [];
-  for (let moved = true; moved; ) {
+  for (let moved = true; moved;) {
     moved = false;
     const byLoad = members.toSorted((a, b) => listOf(a).length - listOf(b).length);
     for (const underloaded of byLoad) {

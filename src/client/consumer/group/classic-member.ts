@@ -116,7 +116,7 @@ export class ClassicMember implements Membership {
   }
 
   async #run(): Promise<void> {
-    for (let failures = 0; !this.#isLeaving; ) {
+    for (let failures = 0; !this.#isLeaving;) {
       try {
         await this.#refreshMetadata();
         await this.#join();

@@ -122,7 +122,7 @@ export class ConsumerMember implements Membership {
   }
 
   async #run(): Promise<void> {
-    for (let failures = 0; !this.#isLeaving; ) {
+    for (let failures = 0; !this.#isLeaving;) {
       try {
         if (this.#epoch === JOIN_EPOCH) await this.#refreshMetadata();
         await this.#heartbeat();

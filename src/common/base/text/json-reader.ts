@@ -127,7 +127,7 @@ export class JsonReader {
     const text = this.#text;
     this.#peek();
     let at = this.#position;
-    for (let depth = 0; at < text.length; ) {
+    for (let depth = 0; at < text.length;) {
       const code = text.charCodeAt(at);
       if (depth === 0 && (code === COMMA || isClosing(code))) break;
       at = skipStringOrChar(text, at);
@@ -139,7 +139,7 @@ export class JsonReader {
 
   #string(): string {
     const start = this.#position;
-    for (let at = start + 1, code = SPACE; code >= SPACE && code !== BACKSLASH; ) {
+    for (let at = start + 1, code = SPACE; code >= SPACE && code !== BACKSLASH;) {
       code = this.#text.charCodeAt(at++);
       if (code === QUOTE) return this.#take(at);
     }

@@ -38,9 +38,7 @@ export interface MapTree extends NodeProps {
 }
 
 export type DocumentTree =
-  | ScalarTree
-  | MapTree
-  | (NodeProps & { readonly kind: 'list'; readonly items: readonly DocumentTree[] });
+  ScalarTree | MapTree | (NodeProps & { readonly kind: 'list'; readonly items: readonly DocumentTree[] });
 
 export function isNull(tree: DocumentTree): boolean {
   return tree.kind === 'plain' && /^(?:null|Null|NULL|~|)$/.test(tree.text);

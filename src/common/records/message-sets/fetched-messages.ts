@@ -53,7 +53,7 @@ function batchOf(wrapper: MessageCursor, checksCrcs: boolean): Buffer {
   if (codec === 'none' || value === null) builder.append(wrapper.timestamp, wrapper.key(), value);
   else {
     let firstOffset: number | undefined;
-    for (const inner = new MessageCursor(decompress(codec, value, MAX_INNER_BYTES)); inner.next(); ) {
+    for (const inner = new MessageCursor(decompress(codec, value, MAX_INNER_BYTES)); inner.next();) {
       read(inner, checksCrcs);
       firstOffset ??= inner.offset;
       offsetDelta = inner.offset - firstOffset;

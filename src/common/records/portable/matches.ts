@@ -19,7 +19,7 @@ export function findMatches(input: Buffer, onMatch: (at: number, distance: numbe
   const lastSeen = new Uint16Array(1 << HASH_BITS);
   const end = input.length - LAST_LITERAL_BYTES;
   let misses = 0;
-  for (let at = 1; at <= input.length - LAST_MATCH_DISTANCE; ) {
+  for (let at = 1; at <= input.length - LAST_MATCH_DISTANCE;) {
     const word = input.readInt32LE(at);
     const hash = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS);
     const candidate = lastSeen[hash] ?? 0;

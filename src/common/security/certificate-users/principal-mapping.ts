@@ -30,7 +30,7 @@ function invalid(rule: string, reason: string): KafkaError {
 /** Parses `ssl.principal.mapping.rules` (KIP-371). Throws KafkaError INVALID_CONFIG. */
 export function principalMapping(rulesText: string): PrincipalMapping {
   const rules: PrincipalMapping[] = [];
-  for (let rest = rulesText.trim(); rest !== ''; ) {
+  for (let rest = rulesText.trim(); rest !== '';) {
     const [rule, pattern, replacement = '', flag = '', excess = ''] = RULE.exec(rest) ?? [];
     if (rule === undefined || excess.trim() !== '') {
       throw invalid(rule ?? rest, 'which is neither DEFAULT nor RULE:pattern/replacement/ with L or U at the end');
@@ -101,7 +101,7 @@ function re2Pattern(source: string): Pattern {
   return {
     matchesFully: (text) => pattern.matcher(text).matches(),
     *findAll(text) {
-      for (const matcher = pattern.matcher(text); matcher.find(); ) {
+      for (const matcher = pattern.matcher(text); matcher.find();) {
         yield { start: matcher.start(), end: matcher.end(), groupCount, group: (which) => matcher.group(which) ?? '' };
       }
     },

@@ -63,7 +63,7 @@ export class Der {
     if (this.#children !== undefined) return this.#children;
     if ((this.tag & CONSTRUCTED) === 0) throw corruptStoreError();
     const children: Der[] = [];
-    for (let at = 0; at < this.content.length; ) {
+    for (let at = 0; at < this.content.length;) {
       const child = new Der(this.content.subarray(at), this.#depth + 1);
       children.push(child);
       at += child.bytes.length;

@@ -83,7 +83,7 @@ function bagOf(bag: Der): Bag {
 // The file keeps its certificates in no order.
 function chainOf(leaf: X509Certificate | undefined, all: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let next = leaf; next !== undefined && chain.length < MAX_CHAIN_LENGTH; ) {
+  for (let next = leaf; next !== undefined && chain.length < MAX_CHAIN_LENGTH;) {
     const last = next;
     chain.push(last);
     next = last.subject === last.issuer ? undefined : all.find((other) => last.checkIssued(other));

@@ -173,7 +173,7 @@ export class ContainerFiles {
     if (entry?.kind !== 'file' || entry.host === undefined) return yield this.read(path);
     const fd = openSync(entry.host.path, 'r');
     try {
-      for (let left = entry.host.size; left > 0; ) {
+      for (let left = entry.host.size; left > 0;) {
         const chunk = Buffer.allocUnsafe(Math.min(left, CHUNK_BYTES));
         const count = readSync(fd, chunk);
         if (count === 0) return;

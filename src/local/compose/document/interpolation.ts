@@ -49,7 +49,7 @@ export class Interpolation {
   interpolate(text: string, depth = 0): string {
     if (depth > MAX_DEPTH) throw nestingError(this.#path, 'variables are');
     let result = '';
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       VARIABLE.lastIndex = position;
       const match = VARIABLE.exec(text);
       if (match === null) return result + text.slice(position);

@@ -58,7 +58,7 @@ export class SharedJournal<Entry> implements Journal<Entry> {
   readNew(apply: (entry: Entry) => void): void {
     if (this.#descriptor === undefined && !existsSync(this.#path)) return;
     const descriptor = this.#open();
-    for (let count = CHUNK_BYTES; count === CHUNK_BYTES; ) {
+    for (let count = CHUNK_BYTES; count === CHUNK_BYTES;) {
       count = readSync(descriptor, this.#chunk, 0, CHUNK_BYTES, this.#position);
       if (count === 0) return;
       this.#position += count;

@@ -49,7 +49,7 @@ export class MessageSetFetch {
     const { buffers } = this.#services.listeners.memory;
     const format = apiVersion >= FIRST_VERSION_WITH_FORMAT_1 ? 1 : 0;
     const limitBytes = Math.max(0, Math.min(maxBytes, this.#budgetBytes));
-    for (let offset = requested.fetchOffset; ; ) {
+    for (let offset = requested.fetchOffset; ;) {
       const read = partition.read(offset, -1, isolation, limitBytes, isFirst, buffers.allocate, true);
       const [batches] = read.records?.chunks ?? [];
       if (batches === undefined) return read;

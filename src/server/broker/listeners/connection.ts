@@ -205,7 +205,7 @@ export class ServerConnection implements PeerChannel, ByteReader, MemoryAccountO
 
   // Copies the data of a stream that uses its own buffers.
   readonly #onData = (chunk: Buffer): void => {
-    for (let at = 0; at < chunk.length && !this.#isClosed; ) {
+    for (let at = 0; at < chunk.length && !this.#isClosed;) {
       const count = chunk.copy(this.#reader.nextReadBuffer(), 0, at);
       this.onBytesRead(count);
       at += count;

@@ -203,7 +203,7 @@ export class CoordinatorHost {
     };
     const loadChunk = (): void => {
       try {
-        for (let bytes = 0; bytes < BYTES_PER_TICK && loader.isActive; ) {
+        for (let bytes = 0; bytes < BYTES_PER_TICK && loader.isActive;) {
           const { log } = partition;
           offset = Math.max(offset, log.logStartOffset);
           const read = log.readSkippingCorruption(offset, readBytes);

@@ -116,7 +116,7 @@ export function previousMarkerMs(
 }
 
 function* batchesOf(log: PartitionLog, fromOffset: number, endOffset: number): Generator<Buffer> {
-  for (let offset = fromOffset; offset < endOffset; ) {
+  for (let offset = fromOffset; offset < endOffset;) {
     const { chunks, nextOffset, sizeBytes } = log.readSkippingCorruption(offset, READ_BYTES);
     if (sizeBytes === 0) return;
     for (const chunk of chunks)

@@ -138,7 +138,7 @@ function repartitionCounts(
   const counts = new Map(topics.filter((topic) => topic.partitions > 0).map((topic) => [topic.name, topic.partitions]));
   const failure = 'Failed to compute number of partitions for all repartition topics';
   let steps = 0;
-  for (let writers = subtopologies; writers.length > 0; ) {
+  for (let writers = subtopologies; writers.length > 0;) {
     const sizeBefore = counts.size;
     const waiting: Subtopology[] = [];
     for (const writer of writers) {

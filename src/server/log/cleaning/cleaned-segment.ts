@@ -52,7 +52,7 @@ export class CleanedSegmentWriter {
     this.flush();
     rareBranch('compaction meets damage');
     const position = this.#segment.sizeBytes;
-    for (let at = range.position; at < range.endPosition; ) {
+    for (let at = range.position; at < range.endPosition;) {
       const chunk = Buffer.allocUnsafe(Math.min(WRITE_CHUNK_BYTES, range.endPosition - at));
       const count = from.file.handle().read(chunk, 0, chunk.length, at);
       if (count === 0) break;

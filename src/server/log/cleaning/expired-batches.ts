@@ -23,7 +23,7 @@ export function* findLastExpiredBatch(
   let bytes = 0;
   for (const segment of log.segments) {
     if (segment.baseOffset >= endOffset) break;
-    for (const scanner = segment.scan(0, 'full'); scanner.next(); ) {
+    for (const scanner = segment.scan(0, 'full'); scanner.next();) {
       const { buffer, at } = scanner;
       const baseOffset = batch.baseOffset(buffer, at);
       const nextOffset = batch.lastOffset(buffer, at) + 1;

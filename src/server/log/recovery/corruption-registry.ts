@@ -18,15 +18,7 @@ const STORED_KINDS: readonly CorruptionKind[] = ['damaged', 'missing', 'undecide
  * - `rebuilt`: an index was wrong
  */
 type CorruptionKind =
-  | 'damaged'
-  | 'missing'
-  | 'undecided'
-  | 'truncated'
-  | 'deleted'
-  | 'removed'
-  | 'skipped'
-  | 'unopened'
-  | 'rebuilt';
+  'damaged' | 'missing' | 'undecided' | 'truncated' | 'deleted' | 'removed' | 'skipped' | 'unopened' | 'rebuilt';
 
 /** Corruption in one log. */
 export interface CorruptionReport {

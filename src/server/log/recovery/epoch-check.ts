@@ -56,7 +56,7 @@ export function epochsInRecords(source: EpochSource): EpochEntry[] {
     const { epoch } = first;
     if (epoch >= 0) entries.push({ epoch, startOffset });
     let low = first.lastOffset + 1;
-    for (let high = source.logEndOffset; low < high; ) {
+    for (let high = source.logEndOffset; low < high;) {
       const middle = Math.floor((low + high) / 2);
       const found = batchFrom(source, middle);
       if (found !== undefined && found.epoch <= epoch) low = found.lastOffset + 1;

@@ -102,7 +102,7 @@ export function findSegmentsBeforeDeletedGap(
 export function hasOpenTransactionAtGap(segments: readonly LogSegment[]): boolean {
   const open = new Set<number>();
   return segments.some((segment) => {
-    for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
+    for (const scanner = segment.scan(0, 'headers'); scanner.next();) {
       const { buffer, at } = scanner;
       if (batch.isControl(buffer, at)) open.delete(batch.producerId(buffer, at));
       else if (batch.isTransactional(buffer, at)) open.add(batch.producerId(buffer, at));

@@ -402,7 +402,7 @@ export class LogLoader {
   // records are back, in front of the records that replaced them.
   #truncateOverlap(segment: LogSegment, next: LogSegment | undefined): void {
     if (next === undefined) return;
-    for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
+    for (const scanner = segment.scan(0, 'headers'); scanner.next();) {
       if (batch.lastOffset(scanner.buffer, scanner.at) < next.baseOffset) continue;
       this.#environment.logger.warn(
         `${segment.path} overlaps the start of ${next.path}; the overlapping records are removed`,

@@ -88,7 +88,7 @@ export function appearsCompacted(segments: readonly LogSegment[]): boolean {
   return segments.some((segment) => {
     if (segment.sizeBytes === 0) return segment.nextSegment !== undefined && segment.health.corruptRanges.length === 0;
     let nextOffset = segment.baseOffset;
-    for (const scanner = segment.scan(0, 'headers'); scanner.position < MAX_SEARCHED_BYTES && scanner.next(); ) {
+    for (const scanner = segment.scan(0, 'headers'); scanner.position < MAX_SEARCHED_BYTES && scanner.next();) {
       const { buffer, at, skipped } = scanner;
       if (skipped.length === 0 && batch.baseOffset(buffer, at) > nextOffset) return true;
       if (batch.recordCount(buffer, at) <= batch.lastOffsetDelta(buffer, at)) return true;

@@ -21,7 +21,7 @@ export function readLastHeader(
   startPosition = Math.max(0, offsetIndex.lastPosition),
 ): LastHeader | 'incomplete' | 'corrupt' {
   let expectedOffset = startPosition > 0 ? undefined : baseOffset;
-  for (let position = startPosition; position + headerBytes.length <= sizeBytes; ) {
+  for (let position = startPosition; position + headerBytes.length <= sizeBytes;) {
     file.handle().read(headerBytes, 0, headerBytes.length, position);
     const header = parseBatchHeader(headerBytes, 0, Math.max(sizeBytes, maxBatchBytes), 0);
     if (header === undefined) return 'corrupt';
@@ -56,7 +56,7 @@ export function hasPreallocatedTail({ health, sizeBytes, file }: LogSegment): bo
  */
 export function markShiftedBatch(segment: LogSegment, endOffset: number): boolean {
   let firstOffset = segment.baseOffset;
-  for (const scanner = segment.scan(0, 'headers'); scanner.next(); ) {
+  for (const scanner = segment.scan(0, 'headers'); scanner.next();) {
     const { buffer, at, position, sizeBytes } = scanner;
     const isLast = position + sizeBytes === segment.sizeBytes;
     if (

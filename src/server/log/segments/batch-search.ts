@@ -115,7 +115,7 @@ export function hasInconsistentHeader(
 export function findBatchFrom(range: SearchRange, position: number, firstOffset: number): number | undefined {
   const { file, endPosition, baseOffset } = range;
   const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, Math.max(0, endPosition - position)));
-  for (let start = position; endPosition - start >= batch.BATCH_HEADER_SIZE; ) {
+  for (let start = position; endPosition - start >= batch.BATCH_HEADER_SIZE;) {
     const length = file.handle().read(buffer, 0, Math.min(buffer.length, endPosition - start), start);
     if (length < batch.BATCH_HEADER_SIZE) return undefined;
     const last = length - batch.BATCH_HEADER_SIZE;

@@ -77,7 +77,7 @@ export class TransactionIndex {
   positionOf(offset: number): number {
     const { entries } = this;
     let low = 0;
-    for (let high = entries.length; low < high; ) {
+    for (let high = entries.length; low < high;) {
       const middle = (low + high) >>> 1;
       if ((entries[middle]?.lastOffset ?? offset) < offset) low = middle + 1;
       else high = middle;

@@ -69,12 +69,7 @@ export interface ResignedState extends CommonState {
 }
 
 export type EpochState =
-  | UnattachedState
-  | ProspectiveState
-  | CandidateState
-  | FollowerState
-  | LeaderState
-  | ResignedState;
+  UnattachedState | ProspectiveState | CandidateState | FollowerState | LeaderState | ResignedState;
 export type StateName = EpochState['name'];
 
 /** The required change of the epoch in a transition. */

@@ -87,7 +87,7 @@ export class Acquisition {
     const { isRecordLimit, batchSize } = this.#request;
     const end = Math.min(maxOffset, this.#batches.lastOffsetOfBatchAt(from + this.#remaining - 1)) + 1;
     const step = isRecordLimit ? end - from : Math.max(1, batchSize);
-    for (let first = from; first < end; ) {
+    for (let first = from; first < end;) {
       const next = Math.min(end, this.#batches.baseOffsetAfter(first + step - 1));
       const size = next - first;
       const count = isRecordLimit ? Math.min(size, this.#remaining) : size;
@@ -141,7 +141,7 @@ export function separateAborted(deliveries: readonly DeliveryRange[], abortedBat
   const aborted: InclusiveOffsetRange[] = [];
   let next = 0;
   for (const { firstOffset: start, lastOffset: last, deliveryCount } of deliveries) {
-    for (let firstOffset = start; firstOffset <= last && deliveryCount > 0; ) {
+    for (let firstOffset = start; firstOffset <= last && deliveryCount > 0;) {
       while ((abortedBatches[next]?.lastOffset ?? firstOffset) < firstOffset) next++;
       const batch = abortedBatches[next] ?? { firstOffset: last + 1, lastOffset: last };
       const isAborted = batch.firstOffset <= firstOffset;

@@ -138,6 +138,6 @@ function countFrom(offset: number, bytes: Buffer, at: number): number {
   if (batch.baseOffset(bytes, at) >= offset) return batch.recordCount(bytes, at);
   const cursor = new RecordCursor();
   let count = 0;
-  for (cursor.open(bytes, at); cursor.next(); ) if (cursor.offset >= offset) count++;
+  for (cursor.open(bytes, at); cursor.next();) if (cursor.offset >= offset) count++;
   return count;
 }

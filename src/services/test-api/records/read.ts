@@ -41,7 +41,7 @@ async function* readChunks(
   const rest = await retryOnTopicChange(async () => {
     const progress = { bytes: 0 };
     const chunks = readOnce(session, reader, request, progress);
-    for (first.length = 0; progress.bytes < READ_AHEAD_BYTES; ) {
+    for (first.length = 0; progress.bytes < READ_AHEAD_BYTES;) {
       const { done, value } = await chunks.next();
       if (done) break;
       first.push(value);

@@ -18,7 +18,7 @@ export async function* readRange(
   maxReadBytes = MAX_READ_BYTES,
 ): AsyncGenerator<Buffer, undefined> {
   const { log } = range;
-  for (let at = Math.max(range.from, log.startOffset); at < range.end; ) {
+  for (let at = Math.max(range.from, log.startOffset); at < range.end;) {
     let next = at;
     try {
       const bytes = await log.read(at, Math.min(maxReadBytes, (range.end - at) * READ_BYTES_PER_OFFSET));

@@ -54,7 +54,7 @@ export async function search(
   const total = countOffsets(ranges);
   const offsets = { ...position.offsets };
   let problems: ReadProblems = {};
-  for (let limit = RECORDS_PER_SEARCH, isFinished = false; limit > 0 && !isFinished && !stream.isClosed; ) {
+  for (let limit = RECORDS_PER_SEARCH, isFinished = false; limit > 0 && !isFinished && !stream.isClosed;) {
     const page = await readPage(rangesFrom(ranges, offsets, 'older'), { ...options, limit });
     Object.assign(offsets, page.offsets);
     limit -= page.records.length;

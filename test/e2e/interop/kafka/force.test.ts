@@ -97,7 +97,7 @@ async function logStartOf(at: string, name: string): Promise<number> {
 async function contentOf(at: string, topic: string): Promise<string> {
   const found: string[] = [];
   // A read of Kafka ends with its segment.
-  for (let offset = await logStartOf(at, topic), before = -1; offset > before; ) {
+  for (let offset = await logStartOf(at, topic), before = -1; offset > before;) {
     before = offset;
     forEachRecord((await fetchAt(at, topic, offset))?.records ?? Buffer.alloc(0), (cursor) => {
       if (cursor.offset < offset) return;

@@ -221,7 +221,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   });
 
   // Each version of Spring starts Apache Kafka twice.
-  test.each(['4.2.0', '3.2.12', '3.5.6'])(
+  test.each(['4.2.1', '3.2.12', '3.5.6'])(
     'passes the same tests as @EmbeddedKafka, with the libraries of Spring Boot %s',
     async (version) => {
       expect(await mavenTest('moved', [`-Dboot.version=${version}`])).toEqual([

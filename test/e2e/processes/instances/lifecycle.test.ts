@@ -23,7 +23,7 @@ test.each(SEEDS)('the instances match the model (seed %i)', { timeout: 900_000 }
   const setups = new Set<Setup>();
   while (setups.size < SETUP_COUNT) setups.add(pick(SETUPS));
   await using run = await Run.create(seed + 1, (options) => random.int(options.length));
-  for (let count = 0; count < STEP_COUNT; ) {
+  for (let count = 0; count < STEP_COUNT;) {
     const { name, step } = pick(WEIGHTED_STEPS);
     if (await run.take(name, step, pick([...setups]))) count++;
   }

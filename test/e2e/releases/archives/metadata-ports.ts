@@ -11,7 +11,7 @@ export const METADATA_FILE = /__cluster_metadata-0\/.+\.(?:log|checkpoint)$/;
  * recorded ones. In each endpoint of a voter or a registration, the port is the uint16 after the host.
  */
 export function replaceMetadataPorts(bytes: Buffer, ports: ReadonlyMap<number, number>): void {
-  for (let start = 0; start + CRC_END < bytes.length; ) {
+  for (let start = 0; start + CRC_END < bytes.length;) {
     const batch = bytes.subarray(start, start + LENGTH_END + bytes.readInt32BE(start + LENGTH));
     for (const { index, 0: host } of batch.toString('latin1').matchAll(HOST)) {
       const port = ports.get(batch.readUInt16BE(index + host.length));

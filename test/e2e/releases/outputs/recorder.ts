@@ -69,7 +69,7 @@ export class Recorder {
     const deadline = Date.now() + RETRY_MS;
     let result = await attempt();
     if (recorded === undefined) {
-      for (let equalRuns = 1; equalRuns < EQUAL_RUNS; ) {
+      for (let equalRuns = 1; equalRuns < EQUAL_RUNS;) {
         const previous = recordingOf(result);
         result = await attempt();
         equalRuns = differences(previous, result).length === 0 ? equalRuns + 1 : 1;

@@ -396,7 +396,7 @@ function isRemainder(bytes: Buffer, known: Buffer | undefined): boolean {
  * read, except before `damageEnd`.
  */
 export function* batchesOf(log: PartitionLog, from: number, to: number, damageEnd = from): Generator<[number, Buffer]> {
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const read = readAt(log, offset, to, offset < damageEnd);
     if (read === undefined) {
       offset = damageEnd;

@@ -18,7 +18,7 @@ function framed(bodies: readonly Buffer[]): Buffer {
 }
 
 function receive(reader: ByteReader, stream: Buffer, nextLength: () => number): void {
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const target = reader.nextReadBuffer();
     const count = stream.copy(target, 0, at, Math.min(stream.length, at + Math.min(target.length, nextLength())));
     reader.onBytesRead(count);

@@ -228,7 +228,7 @@ function replaceFile(path: string, data: string | Uint8Array, fileMode: number, 
   const descriptor = openDescriptor(temporary, 'w', fileMode);
   try {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-    for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(descriptor, bytes, at);
     if (isSynced) fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);

@@ -56,11 +56,11 @@ class Cursor {
 
 /** The values of the records in a segment or snapshot. Throws RangeError where the file is corrupt. */
 function* valuesIn(file: Buffer): Generator<Cursor> {
-  for (let at = 0; at + BATCH.recordsAt <= file.length; ) {
+  for (let at = 0; at + BATCH.recordsAt <= file.length;) {
     const batch = file.subarray(at, at + BATCH.lengthEnd + file.readUInt32BE(at + BATCH.lengthAt));
     at += batch.length;
     if ((batch.readInt16BE(BATCH.attributesAt) & BATCH.controlFlag) !== 0) continue;
-    for (const records = new Cursor(batch.subarray(BATCH.recordsAt)); records.hasMore; ) {
+    for (const records = new Cursor(batch.subarray(BATCH.recordsAt)); records.hasMore;) {
       const record = new Cursor(records.lengthPrefixed());
       // The value follows the attributes, the deltas of timestamp and offset, and the key.
       record.take(1);

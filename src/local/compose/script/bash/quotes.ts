@@ -24,7 +24,7 @@ function mapTokens(script: string, spell: Spelling, outermost?: string): string 
   const delimiters: string[] = [];
   let result = '';
   let previous = '';
-  for (let i = 0; i < script.length; ) {
+  for (let i = 0; i < script.length;) {
     const closer = CLOSERS[openers.at(-1) ?? ''] ?? outermost;
     const isCode = closer === undefined || closer === ')';
     const pattern = isCode ? IN_CODE : IN_QUOTES;

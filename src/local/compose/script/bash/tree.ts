@@ -15,16 +15,7 @@ type Condition = Extract<Command, { type: 'ConditionalCommand' }>['expression'];
 export type ArithmeticExpression = Extract<Part, { type: 'ArithmeticExpansion' }>['expression'];
 export type Arithmetic = ArithmeticExpression['expression'];
 export type Node =
-  | Script
-  | Statement
-  | Pipeline
-  | Command
-  | Assignment
-  | Word
-  | Part
-  | Condition
-  | ArithmeticExpression
-  | Arithmetic;
+  Script | Statement | Pipeline | Command | Assignment | Word | Part | Condition | ArithmeticExpression | Arithmetic;
 
 /** Parses shell code. Each command in capitals is replaced by the statements of that name. */
 export type Template = (text: string, holes?: Readonly<Record<string, Statement[]>>) => Statement[];

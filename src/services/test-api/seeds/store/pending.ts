@@ -33,9 +33,7 @@ export interface PendingRestore {
 
 /** A seed's progress is in the seed store. */
 export type PendingOperation =
-  | { readonly kind: 'seed' }
-  | { readonly kind: 'reseed'; readonly schemas: boolean }
-  | PendingRestore;
+  { readonly kind: 'seed' } | { readonly kind: 'reseed'; readonly schemas: boolean } | PendingRestore;
 
 export interface PendingMarker {
   /** The operation; undefined when the marker is corrupt. */

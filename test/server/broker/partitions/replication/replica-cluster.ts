@@ -276,7 +276,7 @@ export class SimulatedBroker {
 export function valuesOf(partition: Partition, end: 'logEnd' | 'highWatermark'): string[] {
   const { log } = partition;
   const values: string[] = [];
-  for (let offset = log.logStartOffset; offset < partition.endOffset(end); ) {
+  for (let offset = log.logStartOffset; offset < partition.endOffset(end);) {
     const read = log.read(offset, 1 << 20, partition.endOffset(end), true);
     for (const chunk of read.chunks) values.push(...batchValues(chunk));
     if (read.nextOffset <= offset) break;

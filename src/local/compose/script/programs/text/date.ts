@@ -63,7 +63,7 @@ function parseDate(text: string, nowMs: number, zone: string | undefined): numbe
   const given: Record<string, string | undefined> = {};
   const shift = { months: 0, days: 0, seconds: 0 };
   let isRelative = false;
-  for (let rest = withOffsets(text.trim().toLowerCase()); rest !== ''; ) {
+  for (let rest = withOffsets(text.trim().toLowerCase()); rest !== '';) {
     const match = ITEMS.map((item) => item.exec(rest)).find(Boolean) ?? unknownDate(text);
     const { count, unit, ago, ...fields } = match.groups ?? {};
     rest = rest.slice(match[0].length).trimStart();

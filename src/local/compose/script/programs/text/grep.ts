@@ -24,7 +24,7 @@ function filesBelow(path: string, options: Options, io: Io): string[] {
 
 /** The start and text of each part of a line that `-o` prints. */
 function* partsOf(line: string, regexes: readonly Regex[]): Generator<[number, string]> {
-  for (let from = 0; from < line.length; ) {
+  for (let from = 0; from < line.length;) {
     const [match] = regexes
       .map((regex) => regex.exec(line, from))
       .filter((each) => each !== undefined)

@@ -255,7 +255,7 @@ export class Regex {
   /** An empty match right after another match does not count. */
   *matches(text: string): Generator<RegExpExecArray> {
     let end = -1;
-    for (let match = this.exec(text); match; ) {
+    for (let match = this.exec(text); match;) {
       if (match[0] !== '' || match.index !== end) yield match;
       end = match.index + match[0].length;
       const next = match[0] === '' ? end + ((text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1) : end;

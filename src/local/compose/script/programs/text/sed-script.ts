@@ -57,7 +57,7 @@ export function parseSed(script: string, syntax: 'basic' | 'extended'): SedComma
     return found;
   };
   const until = (delimiter: string, isRegex: boolean): string => {
-    for (let text = ''; ; ) {
+    for (let text = ''; ;) {
       const token = (isRegex && take(/^\[\^?\]?(?:\[:\w+:\]|[^\]\n])*\]/)) || (take(/^(?:\\.|[^\n])/su) ?? invalid());
       if (token === delimiter) return text;
       text += token === `\\${delimiter}` && (isRegex || delimiter !== '&') ? delimiter : token;

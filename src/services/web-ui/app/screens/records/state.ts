@@ -353,7 +353,7 @@ export class RecordList {
     const loadId = this.#loadId;
     this.loading.value = direction;
     let isStuck = false;
-    for (let found = 0, scanned = 0; found < MIN_LOADED_RECORDS && recordWindow.hasMore[direction] && !isStuck; ) {
+    for (let found = 0, scanned = 0; found < MIN_LOADED_RECORDS && recordWindow.hasMore[direction] && !isStuck;) {
       const eventCount = this.#eventCount;
       const page = await fetchPage({
         ...this.#view,

@@ -15,7 +15,7 @@ export class Tokens {
   /** A regular expression keeps its slashes, and a call its opening parenthesis. */
   constructor(program: string) {
     this.#program = program;
-    for (let at = 0; at < program.length; ) {
+    for (let at = 0; at < program.length;) {
       TOKEN.lastIndex = at;
       let [, token = ''] = TOKEN.exec(program) ?? [];
       at = TOKEN.lastIndex;
