@@ -5,7 +5,7 @@ import type { ProjectConfig } from 'vitest/node';
 import { compiledSources } from './test/runner/compiled-sources.ts';
 import ProgressReporter from './test/runner/reporter.ts';
 import { LongestFirst } from './test/runner/sequencer.ts';
-import { LESS_OPTIMIZATION, OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
+import { OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
 import { filesOfTier } from './test/runner/tiers.ts';
 import { IS_FULL_RUN } from './test/support/full-run.ts';
 
@@ -95,7 +95,7 @@ export default defineConfig(() => {
       // Loading the broker takes longer than most test files run, so a worker runs many files. Each file in the
       // pool of threads gets a new thread, and runs beside the others.
       poolOptions: {
-        forks: { isolate: false, execArgv: LESS_OPTIMIZATION },
+        forks: { isolate: false },
         threads: { minThreads: 1, maxThreads: 1 },
       },
       // With fewer workers than the maximum, vitest 3 ends a shared worker twice, and the run fails.

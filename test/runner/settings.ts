@@ -11,14 +11,6 @@ const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.P
 /** Tests also wait for timers and the disk, so there is one worker more than cores. Each must load the broker, so many gain little. */
 export const WORKERS = Math.max(1, Math.min(availableParallelism() + 1, Math.floor(memoryBytes / WORKER_BYTES) - 2, 8));
 
-/**
- * Options of Node for the workers. Tests run much code briefly, so V8's optimizing compiler would use a quarter of their CPU time.
- * V8's options change between its versions, and these are those of the Node that CI has.
- */
-export const LESS_OPTIMIZATION = process.versions.node.startsWith('20.')
-  ? ['--no-turbo-inlining', '--interrupt-budget=400000']
-  : [];
-
 /** The settings that vitest takes only for a whole run. */
 export const OF_RUN = {
   root: ROOT,

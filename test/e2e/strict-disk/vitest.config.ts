@@ -1,6 +1,6 @@
 import { defaultExclude, defineConfig } from 'vitest/config';
 import { compiledSources } from '../../runner/compiled-sources.ts';
-import { LESS_OPTIMIZATION, OF_FILES, OF_RUN, ROOT } from '../../runner/settings.ts';
+import { OF_FILES, OF_RUN, ROOT } from '../../runner/settings.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 
 // Tests on a disk with the rules of Windows and macOS (strict-disk.cjs). Each file gets a process, and so a disk, of its own.
@@ -17,7 +17,6 @@ export default defineConfig({
     // These replace modules, which the compiled sources do not allow. They run in their own tier.
     exclude: [...defaultExclude, 'test/local/**/*.isolated.test.ts'],
     setupFiles: ['test/e2e/strict-disk/setup.ts', ...OF_FILES.setupFiles],
-    poolOptions: { forks: { execArgv: LESS_OPTIMIZATION } },
     // The tests of clusters mostly wait.
     maxWorkers: 3,
     minWorkers: 1,
