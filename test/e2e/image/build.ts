@@ -22,6 +22,8 @@ const MAKE_BASE = `
     grep -oE '/[^ ]*\\.so[.0-9]*' | sort -u | while read -r library; do install -D "$library" ".$library"; done
   printf 'root:x:0:0::/root:/bin/bash\\nnode:x:1000:1000::/home/node:/bin/bash\\n' >etc/passwd
   printf 'root:x:0:\\nnode:x:1000:\\n' >etc/group
+  # Node's libraries may be outside the standard directories.
+  cp /etc/ld.so.cache etc
   echo 'hosts: files' >etc/nsswitch.conf`;
 
 /** The part of an image's configuration that decides how a container starts. */
