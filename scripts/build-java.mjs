@@ -1,5 +1,5 @@
 // Builds the jar of bindings/java with the built ottla in it, and the jar of its sources. It needs a JDK and Maven.
-// --javadoc also makes the Javadoc jar, and --node PLATFORM the artifact with Node for a platform.
+// --javadoc also makes the Javadoc jar, with JDK 25, and --node PLATFORM the artifact with Node for a platform.
 // --install puts the jar and those with Node into Maven's local repository.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -98,9 +98,10 @@ function buildJavadocJar(classPath) {
   withTemporaryDirectory((pages) => {
     const sources = ['-encoding', 'UTF-8', '-sourcepath', 'src/main/java', '-subpackages', 'dev.ottla'];
     const libraries = ['-classpath', readFileSync(classPath, 'utf8')];
-    // The search of the index would bring jQuery.
-    const options = ['-quiet', '-noindex', '-notimestamp', '-Xdoclint:all,-missing', '-J-XX:TieredStopAtLevel=1'];
-    run('javadoc', [...options, '-d', pages, ...sources, ...libraries], project);
+    // These would bring the works of others: jQuery for the search, and the DejaVu fonts.
+    const without = ['-noindex', '--no-fonts'];
+    const options = ['-quiet', '-notimestamp', '-Xdoclint:all,-missing', '-J-XX:TieredStopAtLevel=1'];
+    run('javadoc', [...without, ...options, '-d', pages, ...sources, ...libraries], project);
     writeLegalFiles(pages, joinSections(gathered('javadoc')));
     writeJar(`ottla-${manifest.version}-javadoc`, pages);
   });

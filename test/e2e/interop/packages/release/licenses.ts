@@ -38,6 +38,7 @@ export function shippedWorks(files: Files): string[] {
     if (path.endsWith('just-bash.js') && content.includes('application/x-xpinstall')) return ['file-type'];
     if (path.endsWith('zstd.wasm')) return ['Zstandard', 'Emscripten'];
     if (path.endsWith('script.js')) return ["The scripts and styles of OpenJDK's javadoc"];
+    if (/\.woff2?$/.test(path)) return [`The font ${path}`];
     if (needsOf(content) === undefined) return [];
     // Rust puts the paths of sources into the messages of panics.
     const text = content.toString('latin1');
