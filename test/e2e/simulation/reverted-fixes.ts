@@ -393,6 +393,12 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     to: 'if (false && ',
   },
   {
+    name: "a later transaction's marker commits the aborted records of a backup",
+    file: `${LOG}/recovery/transaction-outcome-checker.ts`,
+    from: 'markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && ',
+    to: '',
+  },
+  {
     name: 'an empty directory from a failed creation stops the next start',
     file: `${LOG}/log-manager.ts`,
     from: 'log.logEndOffset === 0 && this.#directories',
@@ -695,8 +701,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'the aborted records of a backup count as committed when their marker is emptied',
     file: `${LOG}/recovery/transaction-outcome-checker.ts`,
-    from: '(isEmpty || !this.#correctIndex(open, isAbortMarker(scanner)))',
-    to: '!isEmpty && !this.#correctIndex(open, isAbortMarker(scanner))',
+    from: '(isEmpty || !this.#isEndedBy(',
+    to: '(!isEmpty && !this.#isEndedBy(',
   },
   {
     name: 'a deleted segment of a backup replaces the next one with its truncated records',
@@ -715,5 +721,11 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${BROKER}/partitions/partition.ts`,
     from: 'if (isSequenceGap && ',
     to: 'if (false && ',
+  },
+  {
+    name: "a later transaction's marker commits the aborted records of a backup",
+    file: `${LOG}/recovery/transaction-outcome-checker.ts`,
+    from: 'markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && ',
+    to: '',
   },
 ];

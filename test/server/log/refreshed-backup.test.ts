@@ -211,6 +211,25 @@ describe('a refreshed backup', () => {
     expect(() => broker.log.readCommittedEndOffset(0)).toThrow('transaction at offset 0 may');
   });
 
+  // Without KIP-890, a marker has the epoch of its records, and with it the next one. Kafka 4.0 could raise it twice for an abort.
+  test.each([
+    { isCommit: true, producerEpoch: 5, isDecided: true },
+    { isCommit: true, producerEpoch: 6, isDecided: false },
+    { isCommit: false, producerEpoch: 6, isDecided: true },
+    { isCommit: false, producerEpoch: 7, isDecided: false },
+  ])("does not end a transaction of epoch 4 with a later transaction's marker: %o", ({ isDecided, ...marker }) => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=old', 0, { producerId: 1, producerEpoch: 4, baseSequence: 0, isTransactional: true });
+    const bytes = buildEndTransactionMarker(broker.clock.nowMs(), { ...marker, producerId: 1, coordinatorEpoch: 0 });
+    broker.log.appendAsLeader(bytes, 0, { origin: 'coordinator' });
+    broker.manager.close(1);
+    broker.start();
+    broker.log.updateHighWatermark(2);
+    const read = () => broker.log.readCommittedEndOffset(0);
+    if (isDecided) expect(read()).toBe(2);
+    else expect(read).toThrow('transaction at offset 0 may');
+  });
+
   test('does not bring back the abort of a transaction whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     const transact = (records: string, producerEpoch: number, isCommit: boolean): void => {

@@ -114,7 +114,7 @@ export class TransactionOutcomeChecker {
     this.#core.hasSeenTransactions = true;
     if (batch.isControl(buffer, at)) {
       // Compaction empties a marker only after the records of its transaction are gone, so these are from a backup.
-      if (open !== undefined && (isEmpty || !this.#correctIndex(open, isAbortMarker(scanner))))
+      if (open !== undefined && (isEmpty || !this.#isEndedBy(open, producerEpoch, isAbortMarker(scanner))))
         this.#markUnknownOutcome(scan, open);
       scan.open.delete(producerId);
     } else if (open?.producerEpoch === producerEpoch) open.lastOffset = lastOffset;
@@ -123,6 +123,12 @@ export class TransactionOutcomeChecker {
       if (open !== undefined) this.#markUnknownOutcome(scan, open);
       scan.open.set(producerId, { producerId, producerEpoch, firstOffset: batch.baseOffset(buffer, at), lastOffset });
     }
+  }
+
+  // The end of a transaction raises the epoch by at most one; in Kafka 4.0, an abort could raise it by two. A marker
+  // beyond that belongs to a later transaction, whose records compaction has removed.
+  #isEndedBy(transaction: Transaction, markerEpoch: number, isAbort: boolean): boolean {
+    return markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && this.#correctIndex(transaction, isAbort);
   }
 
   /** Makes the indexes agree with a transaction's marker. Returns false when even rebuilt ones do not. */
