@@ -78,9 +78,12 @@ export class Interpolation {
   }
 
   #unset(name: string): string {
-    const message = `${this.#path}: the variable ${name} is not set, so it is empty; a dollar sign is written $$`;
-    this.#context.report({ message, service: this.#service, needsActiveService: true });
+    this.#warn(`the variable ${name} is not set, so it is empty; a dollar sign is written $$`);
     return '';
+  }
+
+  #warn(text: string): void {
+    this.#context.report({ message: `${this.#path}: ${text}`, service: this.#service, needsActiveService: true });
   }
 
   #withOperator(name: string, operator: string, word: string, depth: number): string {
@@ -113,10 +116,7 @@ export class Interpolation {
       else if (text[position] === '}' && --depth === 0) break;
     }
     if (last < 0) throw this.#syntaxError(text.slice(dollar));
-    if (!isInFirstLine)
-      this.#context.report({
-        message: `${this.#path}: Docker rejects a line break in ${excerpt(text.slice(dollar, last))}`,
-      });
+    if (!isInFirstLine) this.#warn(`Docker rejects a line break in ${excerpt(text.slice(dollar, last))}`);
     return last;
   }
 

@@ -131,6 +131,10 @@ const ACCEPTED: Record<string, Project> = {
     `${KAFKA}    env_file: a.env\n    profiles: [p]\n`,
     { 'a.env': 'A=${\nB="${UNSET:?}"\n' },
   ),
+  'a line break in a variable in the env_file of an inactive service': one(
+    `${KAFKA}    env_file: a.env\n    profiles: [p]\n`,
+    { 'a.env': 'A="${B:-\n}"\n' },
+  ),
   'empty values in an override file': overridden('    ports: [1]\n    command: a\n', '    ports:\n    command:\n'),
   'an invalid mount that extends replaces': one(
     `${KAFKA}    extends: { file: b.yml, service: b }\n    volumes: [./a:/a]\n`,
