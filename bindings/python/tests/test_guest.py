@@ -95,6 +95,8 @@ def strict_options(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPat
         monkeypatch.setenv("PYTHONPATH", str(Path(os.environ["OLD_PYTEST"], request.param[0])))
     options = "--strict-markers --strict-config -W error --assert=plain"
     others = [f"-pno:{name}" for name in ("xdist", "xdist.looponfail", "anyio")]
+    # From Python 3.12 on, unittest warns of the old versions of pytest, also without ottla.
+    others.append("-Wignore:TestResult has no addDuration method:RuntimeWarning")
     return [*options.split(), *others, f"--override-ini=minversion={request.param}"]
 
 
