@@ -464,7 +464,10 @@ export class LogManager {
     const logs = this.#logsByTopic.get(topic);
     if (logs === undefined) return;
     const config = this.#options.configOf(topic);
-    for (const log of logs) this.#runLoggingErrors(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
+    for (const log of logs) {
+      if (!config.cleanupPolicy.includes('compact')) this.cleaner.abortCleaning(log);
+      this.#runLoggingErrors(`configuring ${log.topicPartition}`, () => log.updateConfig(config));
+    }
   }
 
   // ---- periodic work ----

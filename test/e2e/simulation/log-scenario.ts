@@ -274,9 +274,6 @@ class LogScenario {
   }
 
   #changePolicy(): void {
-    // Without compaction, the gaps of an unfinished pass may be reported as damage (docs/reference/storage-damage.md).
-    const { cleanerCheckpoint = 0 } = this.#log;
-    if (this.#log.detectMissingRanges(cleanerCheckpoint) > cleanerCheckpoint) return;
     this.#setPolicy(pick(this.#random, this.#policies));
     this.#manager.updateConfig(TOPIC);
   }

@@ -728,4 +728,10 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: 'markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && ',
     to: '',
   },
+  {
+    name: "an unfinished pass leaves gaps between segments above the cleaner's checkpoint",
+    file: `${LOG}/cleaning/batch-filter.ts`,
+    from: '>= rules.keptEndOffset;',
+    to: '>= rules.endOffset;',
+  },
 ];

@@ -179,7 +179,8 @@ describe('a refreshed backup', () => {
       // Only the first two segments fit into one.
       broker.add(`large=${'x'.repeat(1000)}`);
       broker.log.updateConfig({ ...broker.log.config, segmentBytes: 1000 });
-      for (let pass = 0; pass < 3; pass++) {
+      // The passes empty the aborted batch, remove it, give the marker its delete horizon, and empty the marker.
+      for (let pass = 0; pass < 4; pass++) {
         broker.add('other=x');
         broker.compact();
       }

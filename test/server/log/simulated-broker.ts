@@ -16,7 +16,7 @@ export const pathOf = (offset: number, suffix = '.log'): string => `/data/t-0/${
 export class Broker {
   readonly clock = new SimulatedClock();
   readonly disk: SimulatedFileSystem;
-  readonly #config: LogConfig;
+  #config: LogConfig;
   manager!: LogManager;
   log!: PartitionLog;
 
@@ -34,6 +34,11 @@ export class Broker {
     this.manager = LogManager.open({ ...options, environment, cleanerDedupeBufferBytes });
     this.log = this.manager.getOrCreate('t', 0, TOPIC_ID);
     this.log.updateHighWatermark(this.log.logEndOffset);
+  }
+
+  configure(changes: Partial<LogConfig>): void {
+    this.#config = { ...this.#config, ...changes };
+    this.manager.updateConfig('t');
   }
 
   kill(): void {

@@ -19,10 +19,15 @@ export interface FilterRules extends ExpiryRules {
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
   readonly deleteRetentionMs: number;
   /**
-   * The end of the compacted part. A batch that ends here is kept even when it is empty, so followers can fetch past it.
-   * Later batches stay unchanged: `lastRecords` may not know them yet, and their markers may still be truncated.
+   * The end of the compacted part. Later batches stay unchanged: `lastRecords` may not know them yet, and their markers
+   * may still be truncated.
    */
   readonly endOffset: number;
+  /**
+   * A batch that ends here is kept even when it is empty. At `endOffset`, that lets followers fetch past it. At the end of a
+   * dirty segment, it prevents a gap above the cleaner's checkpoint, which looks like a loss once compaction is turned off.
+   */
+  keptEndOffset: number;
   /**
    * True when the pass has found corrupt or missing records. Tombstones are then retained, because a repair from
    * another replica may restore the records that they delete.
@@ -49,7 +54,7 @@ export function filterBatch(bytes: Buffer, at: number, rules: FilterRules): Buff
   const deleteHorizonMs = batch.deleteHorizonMs(bytes, at);
   // A marker is kept for delete.retention.ms after the last record of its transaction is gone, like a tombstone.
   const discards = isControl ? canDiscard && isExpired(bytes, at, rules) : canDiscard;
-  const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.endOffset;
+  const keepsEmpty = isLastOfProducer(bytes, at, rules) || batch.lastOffset(bytes, at) + 1 >= rules.keptEndOffset;
   if (discards) return keepsEmpty ? emptyBatch(bytes, at) : undefined;
   const selection = selectRecords(bytes, at, rules, isControl);
   if (selection.offsetDeltas.size === 0) return keepsEmpty ? emptyBatch(bytes, at) : undefined;

@@ -191,10 +191,13 @@ export function* compact(
     // New delete horizons are persisted, so they are based on the real time.
     deleteRetentionMs: log.config.deleteRetentionMs - elapsedMs,
     endOffset,
+    keptEndOffset: endOffset,
     replicatedOffset,
     hasCorruption: log.inDoubtRanges.length > 0,
   };
   for (const group of groupSegments(segments, log)) {
+    const groupEnd = group.at(-1)?.nextSegment?.baseOffset ?? endOffset;
+    rules.keptEndOffset = groupEnd > range.firstDirtyOffset ? Math.min(groupEnd, endOffset) : endOffset;
     const isDone = yield* cleanGroup(log, group, rules, waitsForDisk);
     if (!isDone) return undefined;
   }

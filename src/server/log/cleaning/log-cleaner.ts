@@ -107,7 +107,7 @@ export class LogCleaner {
     this.#dirty.delete(log);
   }
 
-  /** Cancels the compaction of a log that is about to be removed. */
+  /** Cancels the compaction of a log, if one is under way. */
   abortCleaning(log: PartitionLog): void {
     if (this.#inProgress?.log === log) this.#inProgress.steps.return();
   }
