@@ -24,6 +24,8 @@ export interface CleanableLog {
   /** Sorted by base offset; the last one is the active segment. */
   readonly segments: readonly LogSegment[];
   readonly logStartOffset: number;
+  /** 0 before the first pass. */
+  readonly cleanerCheckpoint: number;
   /** The end of the part that can be compacted. The rest may still change: the active segment and open transactions. */
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
@@ -48,6 +50,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     config: core.config,
     segments: [...core.segments.all],
     logStartOffset: core.logStartOffset,
+    cleanerCheckpoint: core.cleanerCheckpoint ?? 0,
     firstUncleanableOffset: Math.min(safeLastStableOffset(core), core.segments.active.baseOffset),
     lastRecords: core.producers.lastRecords(core.highWatermark),
     inDoubtRanges,
@@ -197,7 +200,7 @@ export function* compact(
   };
   for (const group of groupSegments(segments, log)) {
     const groupEnd = group.at(-1)?.nextSegment?.baseOffset ?? endOffset;
-    rules.keptEndOffset = groupEnd > range.firstDirtyOffset ? Math.min(groupEnd, endOffset) : endOffset;
+    rules.keptEndOffset = groupEnd > log.cleanerCheckpoint ? Math.min(groupEnd, endOffset) : endOffset;
     const isDone = yield* cleanGroup(log, group, rules, waitsForDisk);
     if (!isDone) return undefined;
   }

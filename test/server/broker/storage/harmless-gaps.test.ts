@@ -141,6 +141,8 @@ async function formerlyCompacted(): Promise<CorruptibleBroker> {
   const configs = { ...TWO_PER_SEGMENT, 'cleanup.policy': 'compact' };
   const it = await CorruptibleBroker.start([{ name: 't', configs }]);
   await produce(it, 'abbcde');
+  // The first pass leaves an empty batch there.
+  await it.broker.compact('t');
   await it.broker.compact('t');
   await ottla('topics alter t -c cleanup.policy=delete', it);
   return it;
