@@ -1,5 +1,6 @@
 /** Goal: turning compaction off stops the cleaner, and what an unfinished pass leaves behind is not mistaken for damage. */
 import { expect, test } from 'vitest';
+import { baseOffset, batchesIn, recordCount } from '../../../src/common/records/record-batch.ts';
 import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
 import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
 
@@ -39,6 +40,7 @@ test.each([
     broker.clock.runFor(1);
   }
   broker.configure({ cleanupPolicy: policy.split(',') });
+  expect(broker.disk.exists(pathOf(0, '.log.cleaned'))).toBe(!isUnchanged);
   broker.clock.runFor(60_000);
   expect(sizesOf(broker).every((size) => size === before)).toBe(isUnchanged);
   expect(broker.disk.list('/data/t-0').filter((name) => name.endsWith('.cleaned'))).toEqual([]);
@@ -71,4 +73,44 @@ test('the next pass removes the empty batches below the checkpoint, and leaves n
   expect([withEmptyBatch, broker.disk.fileSizeBytes(pathOf(0))]).toEqual([twoBatches / 2 + 60, twoBatches / 2 - 1]);
   restartWithoutCompaction(broker);
   expect(broker.log.corruptions).toEqual([]);
+});
+
+function emptyBatchOffsets({ disk, log }: Broker): number[] {
+  return log.segmentBaseOffsets.flatMap((offset) => {
+    const bytes = disk.readFile(pathOf(offset));
+    return [...batchesIn(bytes)].filter((at) => recordCount(bytes, at) === 0).map((at) => baseOffset(bytes, at));
+  });
+}
+
+test('merged segments keep only their last batch, even if the first of them is clean', () => {
+  const broker = new Broker({ ...COMPACT, segmentBytes: 300 });
+  broker.add('a=1');
+  broker.compact();
+  for (const records of ['key=1', 'b=1 key=2', 'c=1 key=3']) {
+    broker.add(records);
+    broker.log.roll();
+  }
+  broker.compact();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 4, 6]);
+  expect(emptyBatchOffsets(broker)).toEqual([3]);
+});
+
+test('a segment that ends at the checkpoint keeps no empty batch', () => {
+  const broker = new Broker({ ...COMPACT, segmentBytes: 150 });
+  broker.add('a=1 key=1');
+  broker.compact();
+  broker.add('b=1 key=2');
+  broker.compact();
+  expect(broker.log.segmentBaseOffsets).toEqual([0, 2, 4]);
+  expect(broker.disk.fileSizeBytes(pathOf(0))).toBeLessThan(broker.disk.fileSizeBytes(pathOf(2)));
+  expect(emptyBatchOffsets(broker)).toEqual([]);
+});
+
+test('a pass that ends inside a segment keeps its last batch', () => {
+  const broker = new Broker(COMPACT);
+  broker.add('a=1 deleted b=1');
+  broker.compact();
+  const range = { firstDirtyOffset: 0, endOffset: 2, dirtyRatio: 1, isOverdue: false };
+  Array.from(compact(broker.log.cleanable(), range, 1 << 20));
+  expect(emptyBatchOffsets(broker)).toEqual([1]);
 });

@@ -5,6 +5,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { KafkaError } from '../../../../../src/common/base/kafka-error.ts';
 import { silentLogger } from '../../../../../src/common/base/logger.ts';
+import { buildEndTransactionMarker } from '../../../../../src/common/records/control-record.ts';
 import * as recordBatch from '../../../../../src/common/records/record-batch.ts';
 import { forEachRecord } from '../../../../../src/common/records/record-cursor.ts';
 import { CoordinatorHost } from '../../../../../src/server/broker/partitions/coordinator-host.ts';
@@ -228,6 +229,24 @@ describe("a leader that cannot read a producer's last batch", () => {
   test('keeps the errors that the damage does not explain', async () => {
     const { write } = await damagedLeader([1, 2]);
     expect([write(8, 3, 1), write(7, 2, -1)]).toEqual(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'INVALID_PRODUCER_EPOCH']);
+  });
+
+  test('keeps the error of a producer that has written before and after the damage', async () => {
+    const { log, write } = await damagedLeader([1, 2]);
+    // The sequence 1 is in the damaged batch, and a resent copy follows it.
+    expect([write(7, 1), log.corruptions.length]).toEqual([5, 1]);
+    expect(write(7, 3)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER');
+  });
+
+  // A marker with a new epoch clears the producer's batches, so nothing shows where its last one is.
+  test('lets a producer without a known batch retry', async () => {
+    const { cluster, log, write } = await damagedLeader([1, 2]);
+    const marker = { isCommit: true, producerId: 7, producerEpoch: 1, coordinatorEpoch: 0 };
+    const { leaderEpoch } = cluster.get(1).partition();
+    log.appendAsLeader(buildEndTransactionMarker(cluster.clock.nowMs(), marker), leaderEpoch, {
+      origin: 'coordinator',
+    });
+    expect(write(7, 1, 1)).toBe('NOT_LEADER_OR_FOLLOWER');
   });
 
   test('does not let it wait when there is no other replica', async () => {
