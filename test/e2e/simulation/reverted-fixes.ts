@@ -393,12 +393,6 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     to: 'if (false && ',
   },
   {
-    name: "a later transaction's marker commits the aborted records of a backup",
-    file: `${LOG}/recovery/transaction-outcome-checker.ts`,
-    from: 'markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && ',
-    to: '',
-  },
-  {
     name: 'an empty directory from a failed creation stops the next start',
     file: `${LOG}/log-manager.ts`,
     from: 'log.logEndOffset === 0 && this.#directories',
@@ -725,7 +719,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: "a later transaction's marker commits the aborted records of a backup",
     file: `${LOG}/recovery/transaction-outcome-checker.ts`,
-    from: 'markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && ',
+    from: '(isAbort || !isLater) && ',
     to: '',
   },
   {

@@ -8,6 +8,7 @@ import {
   batchesIn,
   CONTROL_FLAG,
   NO_TIMESTAMP,
+  PARTITION_LEADER_EPOCH_AT,
   TRANSACTIONAL_FLAG,
   writeBatchHeader,
 } from '../../../src/common/records/record-batch.ts';
@@ -212,23 +213,33 @@ describe('a refreshed backup', () => {
     expect(() => broker.log.readCommittedEndOffset(0)).toThrow('transaction at offset 0 may');
   });
 
-  // Without KIP-890, a marker has the epoch of its records, and with it the next one. Kafka 4.0 could raise it twice for an abort.
+  // Without KIP-890, a marker has the epoch of its records, and with it the next one. A hanging transaction can end with any later one.
   test.each([
-    { isCommit: true, producerEpoch: 5, isDecided: true },
-    { isCommit: true, producerEpoch: 6, isDecided: false },
-    { isCommit: false, producerEpoch: 6, isDecided: true },
-    { isCommit: false, producerEpoch: 7, isDecided: false },
-  ])("does not end a transaction of epoch 4 with a later transaction's marker: %o", ({ isDecided, ...marker }) => {
+    { isCommit: true, producerEpoch: 5, offset: 2, isDecided: true },
+    { isCommit: true, producerEpoch: 6, offset: 2, isDecided: false },
+    { isCommit: true, producerEpoch: 6, offset: 1, isDecided: true },
+    { isCommit: false, producerEpoch: 7, offset: 2, isDecided: true },
+  ])("does not commit a transaction of epoch 4 with a later transaction's marker: %o", (options) => {
+    const { offset, isDecided, ...marker } = options;
     const broker = new Broker(COMPACT);
-    broker.add('a=old', 0, { producerId: 1, producerEpoch: 4, baseSequence: 0, isTransactional: true });
-    const bytes = buildEndTransactionMarker(broker.clock.nowMs(), { ...marker, producerId: 1, coordinatorEpoch: 0 });
-    broker.log.appendAsLeader(bytes, 0, { origin: 'coordinator' });
+    const appendAt = (baseOffset: number, bytes: Buffer): void => {
+      bytes.writeBigInt64BE(BigInt(baseOffset));
+      bytes.writeInt32BE(0, PARTITION_LEADER_EPOCH_AT);
+      broker.log.appendAsFollower(bytes, 0);
+    };
+    // A gap before the records does not count.
+    broker.add('first=x');
+    const builder = new BatchBuilder();
+    builder.append(broker.clock.nowMs(), Buffer.from('a'), Buffer.from('old'));
+    appendAt(10, builder.finish({ producerId: 1, producerEpoch: 4, baseSequence: 0, isTransactional: true }));
+    const nowMs = broker.clock.nowMs();
+    appendAt(10 + offset, buildEndTransactionMarker(nowMs, { ...marker, producerId: 1, coordinatorEpoch: 0 }));
     broker.manager.close(1);
     broker.start();
-    broker.log.updateHighWatermark(2);
-    const read = () => broker.log.readCommittedEndOffset(0);
-    if (isDecided) expect(read()).toBe(2);
-    else expect(read).toThrow('transaction at offset 0 may');
+    broker.log.readCommittedEndOffset(0);
+    const read = () => broker.log.readCommittedEndOffset(10);
+    if (isDecided) expect(read()).toBe(11 + offset);
+    else expect(read).toThrow('transaction at offset 10 may');
   });
 
   test('does not bring back the abort of a transaction whose marker is compacted away', () => {

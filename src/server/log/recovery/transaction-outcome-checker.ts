@@ -18,6 +18,8 @@ interface Transaction {
 interface Scan {
   readonly firstOffset: number;
   nextOffset: number;
+  /** The offset after the last gap that the scan has passed; 0 without one. */
+  gapEndOffset: number;
   /** By producer id, the oldest first. */
   readonly open: Map<number, Transaction>;
 }
@@ -69,7 +71,7 @@ export class TransactionOutcomeChecker {
     this.#generation = this.#core.generation;
     const existing = this.#scans.find(({ firstOffset, nextOffset }) => firstOffset <= offset && offset <= nextOffset);
     if (existing !== undefined) return existing;
-    const scan: Scan = { firstOffset: offset, nextOffset: offset, open: new Map() };
+    const scan: Scan = { firstOffset: offset, nextOffset: offset, gapEndOffset: 0, open: new Map() };
     this.#scans = [...this.#scans.slice(0, MAX_SCANS - 1), scan].sort((a, b) => a.firstOffset - b.firstOffset);
     return scan;
   }
@@ -89,6 +91,8 @@ export class TransactionOutcomeChecker {
         if (lastOffset >= highWatermark && checkedEndOf(scan) >= lastStableOffset) return;
         // Transactions that are open before corruption are already blocked for read_committed, see `inDoubtRanges`.
         if (scanner.skipped.length > 0) scan.open.clear();
+        const baseOffset = batch.baseOffset(scanner.buffer, scanner.at);
+        if (baseOffset > scan.nextOffset) scan.gapEndOffset = baseOffset;
         if (batch.isTransactional(scanner.buffer, scanner.at)) this.#visit(scan, scanner);
         scan.nextOffset = lastOffset + 1;
         bytes += scanner.sizeBytes;
@@ -114,7 +118,7 @@ export class TransactionOutcomeChecker {
     this.#core.hasSeenTransactions = true;
     if (batch.isControl(buffer, at)) {
       // Compaction empties a marker only after the records of its transaction are gone, so these are from a backup.
-      if (open !== undefined && (isEmpty || !this.#isEndedBy(open, producerEpoch, isAbortMarker(scanner))))
+      if (open !== undefined && (isEmpty || !this.#isEndedBy(scan, open, producerEpoch, isAbortMarker(scanner))))
         this.#markUnknownOutcome(scan, open);
       scan.open.delete(producerId);
     } else if (open?.producerEpoch === producerEpoch) open.lastOffset = lastOffset;
@@ -125,10 +129,11 @@ export class TransactionOutcomeChecker {
     }
   }
 
-  // The end of a transaction raises the epoch by at most one; in Kafka 4.0, an abort could raise it by two. A marker
-  // beyond that belongs to a later transaction, whose records compaction has removed.
-  #isEndedBy(transaction: Transaction, markerEpoch: number, isAbort: boolean): boolean {
-    return markerEpoch - transaction.producerEpoch <= (isAbort ? 2 : 1) && this.#correctIndex(transaction, isAbort);
+  // A commit raises the epoch by at most one. After a gap, a commit marker beyond that belongs to a later transaction: compaction has
+  // removed the real marker, and a backup has brought the records back. Without a gap it ends a hanging transaction, as in Kafka.
+  #isEndedBy(scan: Scan, transaction: Transaction, markerEpoch: number, isAbort: boolean): boolean {
+    const isLater = markerEpoch > transaction.producerEpoch + 1 && scan.gapEndOffset > transaction.lastOffset;
+    return (isAbort || !isLater) && this.#correctIndex(transaction, isAbort);
   }
 
   /** Makes the indexes agree with a transaction's marker. Returns false when even rebuilt ones do not. */
