@@ -78,16 +78,34 @@ function findByTimestamp(segment: LogSegment, timestamp: number, startOffset: nu
   return undefined;
 }
 
-// Finds the first record that has the log's largest timestamp.
+// Finds the first record that has the log's largest timestamp. That of a segment can belong to a batch that compaction has emptied.
 function findMaxTimestamp(segments: readonly LogSegment[]): TimestampAndOffset | undefined {
-  let latest = segments[0];
-  if (latest === undefined) return undefined;
-  for (const segment of segments) if (segment.maxTimestamp > latest.maxTimestamp) latest = segment;
-  const { maxTimestamp } = latest;
-  const scanner = latest.seek(latest.offsetOfMaxTimestamp, 'full');
-  while (scanner.next()) {
-    if (batch.maxTimestamp(scanner.buffer, scanner.at) !== maxTimestamp) continue;
-    const found = findRecord(scanner.buffer, scanner.at, () => cursor.timestamp === maxTimestamp);
+  let best: TimestampAndOffset | undefined;
+  const isBetter = (timestamp: number, offset: number): boolean =>
+    best === undefined || (timestamp - best.timestamp || best.offset - offset) > 0;
+  for (const segment of segments.toSorted((a, b) => b.maxTimestamp - a.maxTimestamp)) {
+    if (!isBetter(segment.maxTimestamp, segment.baseOffset)) break;
+    const found =
+      findWithTimestamp(segment, segment.maxTimestamp, segment.offsetOfMaxTimestamp) ??
+      findWithTimestamp(segment, maxTimestampOfRecords(segment), segment.baseOffset);
+    if (found !== undefined && isBetter(found.timestamp, found.offset)) best = found;
+  }
+  return best;
+}
+
+function maxTimestampOfRecords(segment: LogSegment): number {
+  let timestamp = batch.NO_TIMESTAMP;
+  for (const scanner = segment.scan(0, 'headers'); scanner.next();) {
+    const { buffer, at } = scanner;
+    if (batch.recordCount(buffer, at) > 0) timestamp = Math.max(timestamp, batch.maxTimestamp(buffer, at));
+  }
+  return timestamp;
+}
+
+function findWithTimestamp(segment: LogSegment, timestamp: number, fromOffset: number): TimestampAndOffset | undefined {
+  for (const scanner = segment.seek(fromOffset, 'full'); scanner.next();) {
+    if (batch.maxTimestamp(scanner.buffer, scanner.at) !== timestamp) continue;
+    const found = findRecord(scanner.buffer, scanner.at, () => cursor.timestamp === timestamp);
     if (found !== undefined) return found;
   }
   return undefined;

@@ -1,7 +1,10 @@
 /** Goal: turning compaction off stops the cleaner, and what an unfinished pass leaves behind is not mistaken for damage. */
 import { expect, test } from 'vitest';
+import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
+import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
 import { baseOffset, batchesIn, recordCount } from '../../../src/common/records/record-batch.ts';
 import { compact, dirtyRange } from '../../../src/server/log/cleaning/compaction.ts';
+import { MAX_TIMESTAMP } from '../../../src/server/log/partition-log-types.ts';
 import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
 
 const DELETE = { cleanupPolicy: ['delete'] } as const;
@@ -113,4 +116,34 @@ test('a pass that ends inside a segment keeps its last batch', () => {
   const range = { firstDirtyOffset: 0, endOffset: 2, dirtyRatio: 1, isOverdue: false };
   Array.from(compact(broker.log.cleanable(), range, 1 << 20));
   expect(emptyBatchOffsets(broker)).toEqual([1]);
+});
+
+// The second record is removed, and its empty batch still has its timestamp.
+test.each([
+  [[1, 9, 2, 3], 3],
+  [[4, 9, 2, 3], 0],
+  [[3, 9, 3, 2], 0],
+  [[1, 3, 2, 3], 3],
+])('of the timestamps %j, the largest that is left is at offset %i', (timestamps, offset) => {
+  const broker = new Broker({ ...COMPACT, segmentBytes: 150 });
+  for (const [i, timestamp] of timestamps.entries()) {
+    const builder = new BatchBuilder();
+    builder.append(timestamp, Buffer.from(i % 2 === 0 ? `${i}` : 'key'), Buffer.from('1'));
+    broker.log.appendAsLeader(builder.finish(), 0);
+  }
+  broker.log.updateHighWatermark(4);
+  broker.compact();
+  expect(emptyBatchOffsets(broker)).toEqual([1]);
+  expect(broker.log.offsetForTimestamp(MAX_TIMESTAMP)).toMatchObject({ offset, timestamp: timestamps[offset] });
+});
+
+test('forced compactions remove an aborted batch at the end of a segment, and its marker', () => {
+  const broker = new Broker({ ...COMPACT, segmentBytes: 150 });
+  broker.add('a=1');
+  broker.add('x=1', 0, { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+  const marker = { producerId: 1, producerEpoch: 1, isCommit: false, coordinatorEpoch: 0 };
+  broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+  broker.add('b=1 c=1 d=1');
+  for (let i = 0; i < 2; i++) broker.manager.cleaner.cleanAsIfElapsed(broker.log, COMPACT.deleteRetentionMs);
+  expect(emptyBatchOffsets(broker)).toEqual([2]);
 });

@@ -30,7 +30,9 @@ function timeIndexProblem(log: PartitionLog, batches: readonly Buffer[], sample:
   const found = log.offsetForTimestamp(timestamp)?.offset;
   if (found !== expected)
     return `finds ${found} for the timestamp ${timestamp}, but its first record is at ${expected}`;
-  const largest = log.offsetForTimestamp(MAX_TIMESTAMP)?.timestamp ?? timestamp;
+  // An empty batch has the timestamp of a removed record.
+  if (expected === undefined && batch.recordCount(sample, 0) === 0) return undefined;
+  const largest = log.offsetForTimestamp(MAX_TIMESTAMP)?.timestamp ?? batch.NO_TIMESTAMP;
   return largest >= timestamp ? undefined : `has ${timestamp}, but takes ${largest} for its largest timestamp`;
 }
 
