@@ -21,6 +21,7 @@ import org.apache.kafka.common.resource.*;
 public class Changes {
     interface Change { KafkaFuture<?> start() throws Exception; }
 
+    static final int MAX_FURTHER_SEEDS = 50;
     static final List<String> TOPICS = List.of("orders", "invoices", "audit", "a.b");
     static final List<String> GROUPS = List.of("billing", "shipping", "__proto__");
     static final List<String> USERS = List.of("anna", "ben");
@@ -51,7 +52,9 @@ public class Changes {
         try (Admin admin = Admin.create(settings)) {
             Changes run = new Changes(admin, args[1], args[2]);
             long first = Long.parseLong(args[3]);
-            for (long seed = first; seed < first + Integer.parseInt(args[4]); seed++) run.play(seed);
+            int count = Integer.parseInt(args[4]);
+            // Some kinds of change rarely fit the state, so further seeds follow until each kind has been made.
+            for (int i = 0; i < count || (run.counts.size() < run.changes.size() && i < count + MAX_FURTHER_SEEDS); i++) run.play(first + i);
             run.changes.keySet().forEach(kind -> System.out.println("made " + kind + " " + run.counts.getOrDefault(kind, 0)));
         }
     }
