@@ -190,6 +190,7 @@ export class LogManager {
       }
       this.#register(directory, log);
     }
+    this.#runLoggingErrors(`checkpoint of ${directory.path}`, () => directory.correctLogStartOffsets());
     logger.info(`Loaded ${directory.logs.size} logs from ${directory.path}`);
     if (!directory.hadCleanShutdown) this.#syncQueue.addRecovered(directory.logs.values());
   }

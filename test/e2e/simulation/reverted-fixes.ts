@@ -728,4 +728,10 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     from: '>= rules.keptEndOffset;',
     to: '>= rules.endOffset;',
   },
+  {
+    name: 'a rejected log start offset stays in its checkpoint',
+    file: `${LOG}/log-manager.ts`,
+    from: 'directory.correctLogStartOffsets()',
+    to: 'undefined',
+  },
 ];

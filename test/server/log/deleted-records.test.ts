@@ -9,6 +9,7 @@ import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { batchOf } from '../../support/batches.ts';
 import { contentsOf, setUp } from './harness.ts';
+import { Broker } from './simulated-broker.ts';
 
 const ID = '_EkOrYngTSyEGigPJ1IRkg';
 const ONLY_EMPTY_SEGMENT = ['00000000000000000004.log'];
@@ -157,4 +158,17 @@ test('the check of retention removes the segments that an earlier release has le
   restarted.manager.start();
   restarted.clock.advance(31_000);
   expect(segmentFiles()).toEqual(ONLY_EMPTY_SEGMENT);
+});
+
+test('a log start offset that a start has rejected stays rejected when a crash takes the leader epochs', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1 c=1');
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/log-start-offset-checkpoint', '0\n1\nt 0 2\n');
+  broker.start();
+  expect(broker.log.logStartOffset).toBe(0);
+  broker.kill();
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', '');
+  broker.start();
+  expect(broker.log.logStartOffset).toBe(0);
 });

@@ -218,6 +218,13 @@ export class DataDirectory {
     this.#logStartOffsets.write(advancedLogStartOf);
   }
 
+  /** Removes the log start offsets that loading has rejected. The next start may lack the leader epochs that contradict them. */
+  correctLogStartOffsets(): void {
+    const { logStartOffsets } = this.initialOffsets;
+    if ([...logStartOffsets].some(([name, offset]) => (this.#logs.get(name)?.logStartOffset ?? offset) < offset))
+      this.#logStartOffsets.write(advancedLogStartOf);
+  }
+
   /** Like checkpointOffsets, without blocking the event loop. */
   checkpointOffsetsInBackground(): void {
     const steps: SyncStep[] = [
