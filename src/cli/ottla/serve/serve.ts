@@ -150,6 +150,8 @@ async function runBroker(
   };
   const onOpened: NodeOptions['onOpened'] = (node) => {
     openNode = node;
+    // An earlier stop request had no node to close. The node begins its start when this callback returns.
+    if (isStopping) queueMicrotask(stop);
     io.codeCache?.cover(node.isNew ? 'format' : 'recover');
     onOpen();
     registration.onOpen(node.view);

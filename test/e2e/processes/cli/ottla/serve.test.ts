@@ -11,6 +11,7 @@ import { ottla } from '../../../../support/built-ottla.ts';
 import {
   BackgroundProcess,
   createTempDir,
+  freePort,
   removeTempDir,
   repository,
   run,
@@ -72,6 +73,32 @@ describe('a stop', () => {
       expect(existsSync(join(data, '.lock'))).toBe(false);
     },
   );
+
+  test.each(['with', 'without'])('that is requested before a node %s a quorum is open ends its start', async (kind) => {
+    const hook = join(directory(), 'hook.cjs');
+    // A node binds its ports before it opens its data directory.
+    const signalAtListen = `const { prototype } = require('net').Server, { listen } = prototype;
+      prototype.listen = function (...args) {
+        prototype.listen = listen;
+        process.emit('SIGTERM', 'SIGTERM');
+        return listen.apply(this, args);
+      };`;
+    writeFileSync(hook, signalAtListen);
+    const [port, controllerPort, absentPort] = [await freePort(), await freePort(), await freePort()];
+    const configs = [
+      `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
+      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+      `controller.quorum.voters=1@127.0.0.1:${controllerPort}${kind === 'with' ? '' : `,2@127.0.0.1:${absentPort}`}`,
+    ];
+    const data = directory();
+    const node = start(['--data-dir', data, ...configs.flatMap((config) => ['--override', config])], {
+      ...isolatedInstancesEnv(directory()),
+      NODE_OPTIONS: `--require ${JSON.stringify(hook)}`,
+    });
+    await until('the node exits', () => node.exit !== undefined);
+    expect([node.exit?.code, node.stdout], node.stderr).toEqual([0, '']);
+    expect(['meta.properties', '.lock'].filter((name) => existsSync(join(data, name)))).toEqual(['meta.properties']);
+  });
 
   test('of an ephemeral broker removes all its files', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'ottla-parent-'));
