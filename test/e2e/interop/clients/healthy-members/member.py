@@ -65,6 +65,9 @@ def kafka_python(name):
     import kafka
 
     consumer = kafka.KafkaConsumer(group, max_poll_records=1, **options(name))
+    # The client can win its first rebalance before it has metadata, and then warns. It does so on Apache Kafka too, if
+    # group.initial.rebalance.delay.ms is 0 (docs/internals/broker-details.md).
+    consumer.partitions_for_topic(group)
     for message in consumer:
         handle(name, message.value)
         try:
