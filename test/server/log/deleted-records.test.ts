@@ -172,3 +172,30 @@ test('a log start offset that a start has rejected stays rejected when a crash t
   broker.start();
   expect(broker.log.logStartOffset).toBe(0);
 });
+
+const START_OFFSETS = '/data/log-start-offset-checkpoint';
+
+test('the correction of a rejected log start offset keeps that of another partition', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1 c=1');
+  const other = broker.manager.getOrCreate('t', 1, ID);
+  other.appendAsLeader(batchOf(['a', 'b']), 0);
+  other.updateHighWatermark(2);
+  other.deleteRecordsBefore(1);
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically(START_OFFSETS, '0\n2\nt 0 2\nt 1 1\n');
+  broker.start();
+  expect(broker.disk.readFile(START_OFFSETS).toString()).toBe('0\n1\nt 1 1\n');
+});
+
+test('loading does not rewrite the log start offsets if it accepts them, even if a partition is missing', () => {
+  const broker = new Broker();
+  broker.add('a=1 b=1 c=1');
+  broker.log.deleteRecordsBefore(2);
+  broker.manager.close(1);
+  const text = '0\n2\nt 0 2\nmissing 0 5\n';
+  broker.disk.writeFileAtomically(START_OFFSETS, text);
+  broker.start();
+  expect(broker.log.logStartOffset).toBe(2);
+  expect(broker.disk.readFile(START_OFFSETS).toString()).toBe(text);
+});
