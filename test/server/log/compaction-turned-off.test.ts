@@ -137,6 +137,23 @@ test.each([
   expect(broker.log.offsetForTimestamp(MAX_TIMESTAMP)).toMatchObject({ offset, timestamp: timestamps[offset] });
 });
 
+// A segment has three batches, and the offset index can skip some. The last record of the first two segments is removed.
+test.each([
+  { timestamps: [5, 2, 9, 1, 3, 8, 1, 1, 1], offset: 0 },
+  { timestamps: [5, 2, 3, 1, 1, 1, 1, 9, 1], offset: 7 },
+])('the largest timestamp that is left in three segments: %j', ({ timestamps, offset }) => {
+  const broker = new Broker({ ...COMPACT, segmentBytes: 230, indexIntervalBytes: 1 });
+  for (const [i, timestamp] of timestamps.entries()) {
+    const builder = new BatchBuilder();
+    builder.append(timestamp, Buffer.from(i % 3 === 2 ? 'key' : `${i}`), Buffer.from('1'));
+    broker.log.appendAsLeader(builder.finish(), 0);
+  }
+  broker.log.updateHighWatermark(9);
+  broker.compact();
+  expect(emptyBatchOffsets(broker)).toEqual([2, 5]);
+  expect(broker.log.offsetForTimestamp(MAX_TIMESTAMP)).toMatchObject({ offset, timestamp: timestamps[offset] });
+});
+
 test('forced compactions remove an aborted batch at the end of a segment, and its marker', () => {
   const broker = new Broker({ ...COMPACT, segmentBytes: 150 });
   broker.add('a=1');
