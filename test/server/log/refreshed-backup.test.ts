@@ -242,6 +242,29 @@ describe('a refreshed backup', () => {
     else expect(read).toThrow('transaction at offset 10 may');
   });
 
+  // The transaction starts at offset 0. The batch at offset 5 follows a gap, and the commit marker follows that batch.
+  test.each([
+    { producerId: 1, isDecided: true },
+    { producerId: 2, isDecided: false },
+  ])("counts any gap after a transaction's last batch, and none before it: %o", ({ producerId, isDecided }) => {
+    const broker = new Broker(COMPACT);
+    const producer = { producerId: 1, producerEpoch: 4, baseSequence: 0, isTransactional: true };
+    broker.add('a=old', 0, producer);
+    const builder = new BatchBuilder();
+    builder.append(broker.clock.nowMs(), Buffer.from('b'), Buffer.from('1'));
+    const bytes = builder.finish({ ...producer, producerId, baseSequence: 1, isTransactional: producerId === 1 });
+    bytes.writeBigInt64BE(5n);
+    bytes.writeInt32BE(0, PARTITION_LEADER_EPOCH_AT);
+    broker.log.appendAsFollower(bytes, 0);
+    const marker = { producerId: 1, producerEpoch: 6, isCommit: true, coordinatorEpoch: 0 };
+    broker.log.appendAsLeader(buildEndTransactionMarker(broker.clock.nowMs(), marker), 0, { origin: 'coordinator' });
+    broker.manager.close(1);
+    broker.start();
+    const read = () => broker.log.readCommittedEndOffset(0);
+    if (isDecided) expect(read()).toBe(7);
+    else expect(read).toThrow('transaction at offset 0 may');
+  });
+
   test('does not bring back the abort of a transaction whose marker is compacted away', () => {
     const broker = new Broker(COMPACT);
     const transact = (records: string, producerEpoch: number, isCommit: boolean): void => {
