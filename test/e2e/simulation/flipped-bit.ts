@@ -28,12 +28,14 @@ export function flipBitOf(
   if (log.logEndOffset === 0) return undefined;
   const found: { readonly path: string; readonly at: number; readonly bytes: Buffer }[] = [];
   const names = disk.list(directory).filter((name) => name.endsWith('.log'));
+  const baseOffsets: number[] = [];
   let sealedCount = 0;
   for (const name of names) {
     if (name === names.at(-1)) sealedCount = found.length;
     const path = `${directory}/${name}`;
     const bytes = disk.readFile(path);
     for (let at = 0; at < bytes.length; at += batch.batchSizeBytes(bytes, at)) {
+      baseOffsets.push(batch.baseOffset(bytes, at));
       if (batch.baseOffset(bytes, at) >= logStartOffset && batch.lastOffset(bytes, at) < highWatermark) {
         found.push({ path, at, bytes });
       }
@@ -55,7 +57,7 @@ export function flipBitOf(
   if (first === undefined || last === undefined) return undefined;
   // Compaction may have left a hole after the batch. It counts as damaged, too, because nobody can tell where the batch
   // ended.
-  const next = found[index + hits.length];
-  const nextOffset = next === undefined ? batch.lastOffset(last, 0) + 1 : batch.baseOffset(next.bytes, next.at);
+  const lastOffset = batch.lastOffset(last, 0);
+  const nextOffset = baseOffsets.find((offset) => offset > lastOffset) ?? lastOffset + 1;
   return { directory, firstOffset: batch.baseOffset(first, 0), nextOffset, batches };
 }
