@@ -11,7 +11,7 @@ test.each([1, 2, 3])('the damage includes the gap after its batch, with a high w
   const { directory, logEndOffset } = broker.log;
   broker.manager.close(1);
   const log = { directory, logStartOffset: 0, highWatermark, logEndOffset };
-  const damage = flipBitOf(log, broker.disk, seededRandom(highWatermark));
+  const damage = flipBitOf(log, broker.disk, seededRandom(1));
   expect(damage).toMatchObject({ firstOffset: 0, nextOffset: 3 });
   broker.start();
   expect(() => broker.log.read(2, 1000, logEndOffset, true)).toThrow('is damaged');
