@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { attempt } from '../../../common/base/errors.ts';
 import { nameOfPartition } from '../../../common/base/topic-partition.ts';
 import type { Uuid } from '../../../common/base/uuid.ts';
@@ -149,8 +150,11 @@ export class CorruptionRegistry {
     const text = JSON.stringify(stored);
     if (this.#path === undefined || text === this.#savedText) return true;
     try {
-      if (stored.length === 0) fileSystem.remove(this.#path);
-      else fileSystem.writeFileAtomically(this.#path, text);
+      if (stored.length === 0) {
+        fileSystem.remove(this.#path);
+        // With the old file, a start would report lost records where compaction has removed the repaired ones.
+        fileSystem.syncDirectory(dirname(this.#path));
+      } else fileSystem.writeFileAtomically(this.#path, text);
       this.#savedText = text;
       return true;
     } catch (error) {
