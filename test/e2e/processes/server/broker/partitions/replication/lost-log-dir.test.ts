@@ -2,7 +2,7 @@
  * Goal: a broker that has lost the records of a partition does not lead it while another replica has them, whichever replica the
  * controller would elect. It says so in its log and to the doctor. The simulation adds real kills and every order of events.
  */
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../../../../../../src/common/base/logger.ts';
@@ -10,6 +10,10 @@ import {
   createTopicsRequest,
   createTopicsResponse,
 } from '../../../../../../../src/common/protocol/messages/19-create-topics.ts';
+import {
+  deleteRecordsRequest,
+  deleteRecordsResponse,
+} from '../../../../../../../src/common/protocol/messages/21-delete-records.ts';
 import {
   unregisterBrokerRequest,
   unregisterBrokerResponse,
@@ -63,7 +67,12 @@ async function clusterWith(replicas: number[], { minIsr = 1, partitionCount = 1,
   const untilLoss = (id: number, state: string) =>
     until(`the loss is ${state}`, () => node(id).view.lostReplicas()[0]?.state === state);
   const values = async () => readAll(await connect(await leader()), 't', 0);
-  return { start, stop, node, leader, produce, untilInSync, untilLoss, path, values, errors };
+  const deleteRecords = async (offset: number) => {
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }];
+    const connection = await connect(await leader());
+    await connection.send(deleteRecordsRequest, deleteRecordsResponse, 2, { topics, timeoutMs: 60_000 });
+  };
+  return { start, stop, node, leader, produce, deleteRecords, untilInSync, untilLoss, path, values, errors };
 }
 
 function remove(directory: string, isRemoved: (name: string) => boolean = () => true): void {
@@ -131,6 +140,42 @@ test('after a kill before the first checkpoint, the other replicas show the loss
   await cluster.untilInSync(ALL, 2);
   await cluster.untilLoss(1, 'restored');
   expect(cluster.errors).toEqual([expect.stringMatching(/^t-0 was found empty here, though broker \d has records/)]);
+});
+
+// With the directory of a deleted replica, the checkpoints may be that replica's. They then show no loss, but still give the log start offset.
+const DELETED = `t-0.${'0'.repeat(32)}-delete`;
+
+test.each<[string, (dataDir: string) => void]>([
+  ['its directory', (dir) => remove(dir, isDirectory)],
+  ['its segments', (dir) => remove(join(dir, 't-0'), (name) => name.endsWith('.log'))],
+])('after a kill, the other replicas show that a log with deleted records has lost %s', async (_, lose) => {
+  const cluster = await clusterWith(ALL);
+  await cluster.deleteRecords(1);
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), isMark);
+  mkdirSync(cluster.path(1, DELETED));
+  lose(cluster.path(1));
+  await cluster.start(2, 3);
+  await cluster.start(1);
+  await cluster.leader();
+  expect(cluster.errors).toContainEqual(
+    expect.stringMatching(/^t-0 was found empty here, though broker \d has records/),
+  );
+  await cluster.untilInSync(ALL, 2);
+  await cluster.untilLoss(1, 'restored');
+});
+
+test('a log whose records are all deleted is no loss after a kill', async () => {
+  const cluster = await clusterWith(ALL);
+  await cluster.deleteRecords(2);
+  const { log } = cluster.node(1).view.replica('t', 0) ?? {};
+  await until('its segment is deleted', () => log?.sizeBytes === 0);
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), isMark);
+  await cluster.start(2, 3);
+  await cluster.start(1);
+  expect(await cluster.produce('c')).toBe(2);
+  expect([cluster.errors, cluster.node(1).view.lostReplicas()]).toEqual([[], []]);
 });
 
 test.each([[[1]], [ALL]])(
