@@ -365,7 +365,8 @@ export class BrokerServer {
 
   async #closeComponents(): Promise<void> {
     const components = this.#components;
-    const { brokerEpoch } = components.lifecycle;
+    // Without an epoch in the clean shutdown file, the next start verifies the logs again.
+    const brokerEpoch = components.replicaManager.hasUnverifiedLogs ? -1 : components.lifecycle.brokerEpoch;
     this.#faults.close();
     this.#context.reserves.close();
     components.stopCoordinators();

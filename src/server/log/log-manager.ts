@@ -150,14 +150,14 @@ export class LogManager {
     const environment = this.#environment;
     const { fileSystem, logger } = environment;
     const configs = new Map<string, LogConfig>();
-    for (const name of fileSystem.list(directory.path)) {
+    const names = fileSystem.list(directory.path);
+    for (const name of names.filter(isDeleteDirectory)) {
+      directory.deletedLogs.add(name.slice(0, name.lastIndexOf('.')));
+      removeLater(environment, `${directory.path}/${name}`, this.#options.configOf('').fileDeleteDelayMs);
+    }
+    for (const name of names.filter((each) => !isDeleteDirectory(each))) {
       const recoveredName = this.futureLogs.recover(directory, name);
       const path = `${directory.path}/${recoveredName ?? name}`;
-      if (isDeleteDirectory(name)) {
-        directory.deletedLogs.add(name.slice(0, name.lastIndexOf('.')));
-        removeLater(environment, path, this.#options.configOf('').fileDeleteDelayMs);
-        continue;
-      }
       const found = topicPartitionOfDirectory(recoveredName ?? name);
       if (found === undefined || found.topic === METADATA_TOPIC || !isPartitionDirectory(fileSystem, path)) continue;
       const { topic, partition } = found;
@@ -225,7 +225,7 @@ export class LogManager {
       hadCleanShutdown,
       defersDirectory: directory.logs.size >= maxEagerLogs && !directory.hadRecords(name),
       recoveryPoint: directory.initialOffsets.recoveryPoints.get(name) ?? 0,
-      logStartOffset: directory.initialOffsets.logStartOffsets.get(name) ?? 0,
+      logStartOffset: directory.initialLogStartOffset(name),
       highWatermark: directory.initialOffsets.highWatermarks.get(name) ?? 0,
       cleanedOffset: directory.initialOffsets.cleanerOffsets.get(name),
       onRecoveryPointLowered: scheduleCheckpoint,

@@ -199,3 +199,25 @@ test('loading does not rewrite the log start offsets if it accepts them, even if
   expect(broker.log.logStartOffset).toBe(2);
   expect(broker.disk.readFile(START_OFFSETS).toString()).toBe(text);
 });
+
+test.each([
+  { what: 'a missing log', removed: /./, isKilled: true, logStartOffset: 0 },
+  { what: 'a log without segments', removed: /\.log$/, isKilled: true, logStartOffset: 0 },
+  { what: 'a log with records', removed: /^$/, isKilled: true, logStartOffset: 2 },
+  { what: 'a missing log', removed: /./, isKilled: false, logStartOffset: 2 },
+])(
+  'beside a deleted log, $what starts at $logStartOffset (killed: $isKilled)',
+  ({ removed, isKilled, logStartOffset }) => {
+    const broker = new Broker();
+    const { disk } = broker;
+    broker.add('a=1 b=1 c=1');
+    broker.log.deleteRecordsBefore(2);
+    broker.manager.close(1);
+    if (isKilled) disk.remove('/data/.kafka_cleanshutdown');
+    disk.makeDirectory(`/data/t-0.${'0'.repeat(32)}-delete`);
+    for (const name of disk.list('/data/t-0')) if (removed.test(name)) disk.remove(`/data/t-0/${name}`);
+    disk.removeDirectory('/data/t-0');
+    broker.start();
+    expect(broker.log.logStartOffset).toBe(logStartOffset);
+  },
+);

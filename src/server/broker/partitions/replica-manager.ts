@@ -455,6 +455,12 @@ export class ReplicaManager {
     }
   }
 
+  /** True after an unclean shutdown, until the empty logs are compared with the other replicas. */
+  get hasUnverifiedLogs(): boolean {
+    if (this.#options.logManager.previousBrokerEpoch >= 0) return false;
+    return this.#isStarting || this.replication.lostReplicas.hasSuspects;
+  }
+
   /** Resigns all leaderships for a clean shutdown, and completes all delayed requests. */
   shutdown(): void {
     this.#isShutDown = true;

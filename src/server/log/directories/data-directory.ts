@@ -173,13 +173,28 @@ export class DataDirectory {
     return Object.values(this.initialOffsets).some((offsets: CheckpointEntries) => offsets.has(name));
   }
 
+  /** A kill can come between the deletion of a log and the next checkpoint, which then has the offsets of the deleted log. */
+  #mayHaveOffsetsOfDeletedLog(name: string): boolean {
+    return !this.hadCleanShutdown && this.deletedLogs.has(name);
+  }
+
+  /** The checkpointed log start offset of the log `name`. An empty log must not take it from a deleted one. */
+  initialLogStartOffset(name: string): number {
+    const offset = this.initialOffsets.logStartOffsets.get(name) ?? 0;
+    if (offset === 0 || !this.#mayHaveOffsetsOfDeletedLog(name)) return offset;
+    const { fileSystem } = this.#environment;
+    const path = `${this.path}/${name}`;
+    const hasRecords = (file: string): boolean =>
+      /\.log(\.swap)?$/.test(file) && fileSystem.fileSizeBytes(`${path}/${file}`) > 0;
+    return fileSystem.exists(path) && fileSystem.list(path).some(hasRecords) ? offset : 0;
+  }
+
   /** The end offset of the log `name` according to the checkpoints. `log` is undefined if it is missing on disk. */
   checkpointedEndOffset(name: string, log: PartitionLog | undefined): number {
     if (name === `${METADATA_TOPIC}-0`) return 0;
-    // A kill can come between the deletion of a log and the next checkpoint.
     const isEmpty = (log?.sizeBytes ?? 0) === 0;
-    if (isEmpty && !this.hadCleanShutdown && this.deletedLogs.has(name)) return 0;
-    // It can also come after a truncation, which may go below the recovery point, but not below the high watermark.
+    if (isEmpty && this.#mayHaveOffsetsOfDeletedLog(name)) return 0;
+    // A kill can come after a truncation, which may go below the recovery point, but not below the high watermark.
     // Without the high watermarks, a loss must be assumed, because a leader that lacks records makes its followers drop them.
     const recoveryPoint =
       isEmpty || this.#hasLostHighWatermarks ? (this.initialOffsets.recoveryPoints.get(name) ?? 0) : 0;

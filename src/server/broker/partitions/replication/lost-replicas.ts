@@ -39,7 +39,7 @@ export interface ReplicaLoss {
 
 interface Recovery {
   /**
-   * `suspect`: the log is empty after an unclean shutdown, and may have been so before. A `restored` or `gone` replica may
+   * `suspect`: the log is empty after an unclean shutdown, and may always have been. A `restored` or `gone` replica may
    * lead again.
    */
   phase: 'suspect' | 'lost' | 'restored' | 'gone';
@@ -100,13 +100,13 @@ export class LostReplicas {
     const { log, registration } = partition;
     if (registration.replicas.length > 1 && readableEndOf(partition) < log.logEndOffset) logManager.lostLogs.add(log);
     if (logManager.lostLogs.endOffsetOf(log.topicPartition) !== undefined) this.#startRecovery(partition, 'lost', true);
-    else if (!existedAtStartup || log.sizeBytes > 0) return;
-    else if (isGone && log.logEndOffset === 0) {
+    else if (!existedAtStartup || log.logEndOffset > 0) return;
+    else if (isGone) {
       const effect = 'only another replica can bring its records back';
       if (wasMissing) logger.error(`${partition} was in a log directory that is gone: ${effect}`);
       this.#startRecovery(partition, 'lost', wasMissing);
     } else if (registration.replicas.length > 1 && logManager.previousBrokerEpoch < 0) {
-      // The checkpoints are some seconds behind, so they may not know the first records after the log start offset.
+      // The checkpoints are some seconds behind, so they may not know the first records.
       this.#startRecovery(partition, 'suspect', true);
     }
   }
@@ -140,6 +140,11 @@ export class LostReplicas {
   blocksLeadership(partition: Partition): boolean {
     const phase = this.#recoveries.get(partition)?.phase;
     return phase === 'lost' || phase === 'suspect';
+  }
+
+  /** True while the other replicas may still show that an empty log has lost records. */
+  get hasSuspects(): boolean {
+    return [...this.#recoveries.values()].some(({ phase }) => phase === 'suspect');
   }
 
   /** True while this class decides which data dir is reported to the controller. */
@@ -301,7 +306,7 @@ export class LostReplicas {
     const awaited = others.filter((id) => endOf(id) === undefined);
     if (recovery.phase === 'suspect') {
       recovery.verifyDeadlineMs ??= clock.monotonicMs() + timeoutMs;
-      const holder = others.find((id) => (endOf(id)?.endOffset ?? 0) > partition.log.logEndOffset);
+      const holder = others.find((id) => (endOf(id)?.endOffset ?? 0) > 0);
       if (holder !== undefined) {
         logger.error(`${partition} was found empty here, though broker ${holder} has records of it`);
         recovery.phase = 'lost';

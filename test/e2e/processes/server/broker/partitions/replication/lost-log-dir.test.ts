@@ -28,12 +28,15 @@ const CONTROLLER = 9;
 const ALL = [1, 2, 3];
 
 /** A controller, and three brokers with the topic `t`. Each partition has the given replicas; the first has two records. */
-async function clusterWith(replicas: number[], { minIsr = 1, partitionCount = 1, maxEagerLogs = 1000 } = {}) {
+async function clusterWith(
+  replicas: number[],
+  { minIsr = 1, partitionCount = 1, maxEagerLogs = 1000, properties = {} } = {},
+) {
   const errors: string[] = [];
   const environment = { maxEagerLogs, logger: { ...silentLogger, error: (line: string) => void errors.push(line) } };
   const planned = await plan([
     { id: CONTROLLER, roles: 'controller' },
-    ...ALL.map((id) => ({ id, roles: 'broker', environment })),
+    ...ALL.map((id) => ({ id, roles: 'broker', environment, properties })),
   ]);
   const running = new Map<number, BrokerServer>();
   const start = (...ids: number[]) => Promise.all(ids.map(async (id) => running.set(id, await planned.start(id))));
@@ -142,7 +145,19 @@ test('after a kill before the first checkpoint, the other replicas show the loss
   expect(cluster.errors).toEqual([expect.stringMatching(/^t-0 was found empty here, though broker \d has records/)]);
 });
 
-// With the directory of a deleted replica, the checkpoints may be that replica's. They then show no loss, but still give the log start offset.
+test('a clean stop before the other replicas have responded does not hide the loss', async () => {
+  // A broker waits this long for the other replicas.
+  const cluster = await clusterWith(ALL, { properties: { 'broker.session.timeout.ms': '600000' } });
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  await cluster.start(1);
+  await cluster.stop(1);
+  await cluster.start(2, 3);
+  await cluster.start(1);
+  expect(await cluster.values()).toEqual(['a', 'b']);
+});
+
+// With the directory of a deleted replica, the checkpoints may be that replica's. They then show no loss.
 const DELETED = `t-0.${'0'.repeat(32)}-delete`;
 
 test.each<[string, (dataDir: string) => void]>([
@@ -177,6 +192,43 @@ test('a log whose records are all deleted is no loss after a kill', async () => 
   expect(await cluster.produce('c')).toBe(2);
   expect([cluster.errors, cluster.node(1).view.lostReplicas()]).toEqual([[], []]);
 });
+
+test('a log whose records are all deleted is no loss in a new data directory', async () => {
+  const cluster = await clusterWith(ALL);
+  await cluster.deleteRecords(2);
+  const { log } = cluster.node(1).view.replica('t', 0) ?? {};
+  await until('its segment is deleted', () => log?.sizeBytes === 0);
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), (name) => !isDirectory(name));
+  await cluster.start(1);
+  expect([cluster.errors, cluster.node(1).view.lostReplicas()]).toEqual([[], []]);
+});
+
+test.each([0, 2])(
+  'a log that starts at %i leads after a kill, though another replica has a longer log',
+  async (start) => {
+    const cluster = await clusterWith(ALL);
+    // Broker 2 gets records that are never committed, as above.
+    await cluster.stop(3, 1);
+    cpSync(cluster.path(2, 't-0'), cluster.path(CONTROLLER, 'short'), { recursive: true });
+    await cluster.produce('x', 'y', 'z');
+    await cluster.stop(2);
+    cpSync(cluster.path(2), cluster.path(CONTROLLER, 'long'), { recursive: true });
+    remove(cluster.path(2), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+    cpSync(cluster.path(CONTROLLER, 'short'), cluster.path(2, 't-0'), { recursive: true });
+    await cluster.start(2, 1, 3);
+    await cluster.untilInSync(ALL, 2);
+    await cluster.stop(2);
+    await cluster.deleteRecords(start);
+    await cluster.stop(3, 1);
+    remove(cluster.path(2));
+    cpSync(cluster.path(CONTROLLER, 'long'), cluster.path(2), { recursive: true });
+    remove(cluster.path(1), isMark);
+    await cluster.start(2, 3);
+    await cluster.start(1);
+    expect([await cluster.produce('c'), cluster.errors]).toEqual([2, []]);
+  },
+);
 
 test.each([[[1]], [ALL]])(
   'a partition whose replicas %j are all lost comes back empty, and says so',
