@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KafkaError } from '../../../src/common/base/kafka-error.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../src/common/protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../src/common/protocol/messages/09-offset-fetch.ts';
@@ -28,10 +28,12 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from '../../../src/common/protocol/messages/44-incremental-alter-configs.ts';
+import { heartbeat } from '../../../src/server/broker/peers/controller-calls.ts';
 import { PartitionLog } from '../../../src/server/log/partition-log.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../../support/raw-client.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { until } from '../../support/wait.ts';
+import { clusters } from './cluster-harness.ts';
 import { brokers } from './harness.ts';
 
 const { start, connect } = brokers();
@@ -70,6 +72,43 @@ async function committedOffset(connection: KafkaConnection, groupId: string): Pr
   });
   return topics[0]?.partitions[0]?.committedOffset;
 }
+
+describe('the clean shutdown file', () => {
+  const { plan, closeAll } = clusters();
+
+  /** A node that has run once, and is stopped. */
+  async function stoppedNode(isKilled: boolean) {
+    const properties = { 'controlled.shutdown.enable': 'false' };
+    const planned = await plan([{ id: 1, roles: 'broker,controller', properties }]);
+    await (await planned.start(1)).close();
+    const path = join(planned.directory, '1', '.kafka_cleanshutdown');
+    if (isKilled) rmSync(path);
+    return { restart: () => planned.start(1), readFile: (): unknown => JSON.parse(readFileSync(path, 'utf8')) };
+  }
+
+  test('has the broker epoch again when a broker has started after a kill', async () => {
+    const { restart, readFile } = await stoppedNode(true);
+    const server = await restart();
+    const brokerEpoch = server.view.metadata.brokers.get(1)?.epoch;
+    await server.close();
+    expect(readFile()).toEqual({ version: 0, brokerEpoch });
+  });
+
+  test.each([
+    { what: 'no broker epoch', after: 'a kill', isKilled: true },
+    { what: 'the new broker epoch', after: 'a clean stop', isKilled: false },
+  ])('has $what when a broker stops before it starts its partitions after $after', async ({ isKilled }) => {
+    const { restart, readFile } = await stoppedNode(isKilled);
+    // A registered broker starts its partitions when the response to a heartbeat says that it has caught up.
+    const dropped = vi.spyOn(heartbeat, 'local').mockImplementation(() => {});
+    onTestFinished(() => dropped.mockRestore());
+    const started = restart().catch((error: unknown) => error);
+    const [, { brokerEpoch }] = await until('the broker is registered', () => dropped.mock.calls[0]);
+    await closeAll();
+    expect(await started).toMatchObject({ errorName: 'SHUTDOWN_IN_PROGRESS' });
+    expect(readFile()).toEqual({ version: 0, brokerEpoch: isKilled ? -1 : brokerEpoch });
+  });
+});
 
 describe('a restart', () => {
   test('keeps records, topics, configs, offsets and the cluster id', async () => {

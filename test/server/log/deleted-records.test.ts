@@ -9,7 +9,7 @@ import { SimulatedClock } from '../../e2e/simulation/simulated-clock.ts';
 import { SimulatedFileSystem } from '../../e2e/simulation/simulated-file-system.ts';
 import { batchOf } from '../../support/batches.ts';
 import { contentsOf, setUp } from './harness.ts';
-import { Broker } from './simulated-broker.ts';
+import { Broker, CLEAN_SHUTDOWN, pathOf } from './simulated-broker.ts';
 
 const ID = '_EkOrYngTSyEGigPJ1IRkg';
 const ONLY_EMPTY_SEGMENT = ['00000000000000000004.log'];
@@ -221,3 +221,42 @@ test.each([
     expect(broker.log.logStartOffset).toBe(logStartOffset);
   },
 );
+
+test.each([
+  { what: 'an empty segment', deleted: 't-0', suffix: '.log', isEmpty: true, logStartOffset: 0 },
+  { what: 'only a deleted segment', deleted: 't-0', suffix: '.log.deleted', isEmpty: false, logStartOffset: 0 },
+  { what: 'only a swap file', deleted: 't-0', suffix: '.log.swap', isEmpty: false, logStartOffset: 2 },
+  { what: 'an empty segment', deleted: 't-1', suffix: '.log', isEmpty: true, logStartOffset: 2 },
+  { what: 'an empty segment', deleted: 't-0.u-0', suffix: '.log', isEmpty: true, logStartOffset: 2 },
+])(
+  'after a kill and beside the deleted log $deleted, a log with $what starts at $logStartOffset',
+  ({ deleted, suffix, isEmpty, logStartOffset }) => {
+    const broker = new Broker();
+    const { disk } = broker;
+    broker.add('a=1 b=1 c=1');
+    broker.log.deleteRecordsBefore(2);
+    broker.manager.close(1);
+    disk.remove(CLEAN_SHUTDOWN);
+    disk.makeDirectory(`/data/${deleted}.${'0'.repeat(32)}-delete`);
+    const bytes = isEmpty ? '' : disk.readFile(pathOf(0));
+    disk.remove(pathOf(0));
+    disk.writeFileAtomically(pathOf(0, suffix), bytes);
+    broker.start();
+    expect(broker.log.logStartOffset).toBe(logStartOffset);
+  },
+);
+
+test('after a kill and beside a deleted log, a log with an empty last segment keeps its start, and its loss is noticed', () => {
+  const broker = new Broker();
+  const { disk } = broker;
+  broker.add('a=1 b=1 c=1');
+  broker.log.deleteRecordsBefore(2);
+  broker.log.roll();
+  broker.add('d=1');
+  broker.manager.close(1);
+  disk.remove(CLEAN_SHUTDOWN);
+  disk.makeDirectory(`/data/t-0.${'0'.repeat(32)}-delete`);
+  disk.writeFileAtomically(pathOf(3), '');
+  broker.start();
+  expect([broker.log.logStartOffset, broker.manager.lostLogs.endOffsetOf('t-0')]).toEqual([2, 4]);
+});
