@@ -1,8 +1,10 @@
 /** Goal: `start`, `stop`, `restart` and `status` work alike for every kind, never guess in silence, and their advice can be pasted. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { recordPath } from '../../../../../../src/instances/instance-records.ts';
+import { addressOf } from '../../../../../../src/instances/node-addresses.ts';
 import { ottla as builtOttla } from '../../../../../support/built-ottla.ts';
 import { enterShell } from '../../../../../support/in-process.ts';
 import { ottla } from '../../../../../support/ottla.ts';
@@ -39,13 +41,14 @@ async function follow(advice: string): Promise<void> {
 test('the default broker comes back with its options and variables, and new options add to them', async () => {
   const { env } = user;
   user.env = { ...env, KAFKA_LOG_RETENTION_MS: '123456789' };
-  const first = await jsonOf('start -d --port 0 --override num.partitions=6');
+  const first = await jsonOf(`start -d --port ${await freePort()} --override num.partitions=6`);
   user.env = env;
   expect(first).toMatchObject({ event: 'ready', name: 'default', state: 'running', wasRunning: false });
   expect((await succeeds('start')).stdout).toContain('Already running: broker "default"');
   await succeeds('stop');
   expect(await user.run('status')).toMatchObject({ code: 3, stdout: expect.stringMatching(/State: +stopped/) });
-  await succeeds('start --override log.segment.bytes=2000000');
+  // Port 0 keeps the last port while it is free, and the restart reuses that option.
+  await succeeds('start --port 0 --override log.segment.bytes=2000000');
   const again = await jsonOf('restart');
   expect(again.bootstrapServers).toBe(first.bootstrapServers);
   expect(await jsonOf('topics create orders')).toMatchObject([{ partitions: 6 }]);
@@ -142,6 +145,9 @@ test('clusters and compose projects start, restart and stop by their names', asy
 
 test('a restart that would lose data or fail leaves the broker running', async () => {
   const { pid, bootstrapServers } = await user.detach('--name', 'tmp', '--ephemeral', '--port', '0', '--topic', 'kept');
+  // A connection that the broker closes stays in TIME_WAIT, so no other test's port 0 gets this port during the restart.
+  const connection = connect(addressOf(bootstrapServers)).on('error', () => {});
+  onTestFinished(() => void connection.destroy());
   writeFileSync(user.path('server.properties'), 'num.partitions=2');
   const shop = await user.detach('--name', 'shop', '--port', `${await freePort()}`, '--config', 'server.properties');
   rmSync(user.path('server.properties'));
@@ -210,11 +216,12 @@ test.each([
   ['broker', 'serve -d --name shop'],
   ['cluster', 'cluster up -d -n 1 --name shop'],
 ])('a %s follows its moved directory, and --port 0 leaves a port that another one has taken', async (_, start) => {
-  const first = await jsonOf(`${start} --port 0 --data-dir old/kafka`);
+  const port = await freePort();
+  await succeeds(`${start} --port ${port} --data-dir old/kafka`);
   await succeeds('topics create orders');
   await succeeds('stop shop');
   renameSync(user.path('old'), user.path('new'));
-  await succeeds(`serve -d --name other --port ${first.bootstrapServers.split(':')[1]}`);
+  await succeeds(`serve -d --name other --port ${port}`);
   await succeeds(`${start} --port 0 --data-dir new/kafka`);
   expect(await states()).toEqual(['other running', 'shop running']);
   await succeeds('restart shop');
