@@ -365,8 +365,9 @@ export class BrokerServer {
 
   async #closeComponents(): Promise<void> {
     const components = this.#components;
-    // Without an epoch in the clean shutdown file, the next start verifies the logs again.
-    const brokerEpoch = components.replicaManager.hasUnverifiedLogs ? -1 : components.lifecycle.brokerEpoch;
+    const { hasUnverifiedLogs, replication } = components.replicaManager;
+    // Without an epoch, the next start counts as unclean: the controller removes this broker from the ELR, and it verifies its logs.
+    const brokerEpoch = replication.lostReplicas.hasUnrecordedLoss ? -1 : components.lifecycle.brokerEpoch;
     this.#faults.close();
     this.#context.reserves.close();
     components.stopCoordinators();
@@ -390,6 +391,6 @@ export class BrokerServer {
     if (!this.#state.hasFailed) await components.logManager.prepareClose();
     if (!this.#state.hasFailed) await this.#waitForDisks();
     if (this.#state.hasFailed) components.logManager.abandon();
-    else components.logManager.close(brokerEpoch);
+    else components.logManager.close(brokerEpoch, hasUnverifiedLogs);
   }
 }

@@ -312,9 +312,15 @@ export class LogManager {
    */
   get previousBrokerEpoch(): number {
     if (this.hasOfflineDirectories) return -1;
-    const epochs = new Set(this.#directories.online.map((directory) => directory.cleanShutdownEpoch));
+    const epochs = new Set(this.#directories.online.map((directory) => directory.cleanShutdown?.brokerEpoch));
     const [epoch] = epochs;
     return epochs.size === 1 && epoch !== undefined ? epoch : -1;
+  }
+
+  /** True after an unclean shutdown, and after a clean one that came before the logs were verified. */
+  get needsVerification(): boolean {
+    const { online } = this.#directories;
+    return this.previousBrokerEpoch < 0 || online.some(({ cleanShutdown }) => cleanShutdown?.hasUnverifiedLogs);
   }
 
   /** True when a data directory cannot be used. It may have logs that this broker does not know. */
@@ -533,11 +539,11 @@ export class LogManager {
   }
 
   /** Clean shutdown: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
-  close(brokerEpoch: number): void {
+  close(brokerEpoch: number, hasUnverifiedLogs = false): void {
     this.#stopTimers();
     this.#persistDataLoss();
     this.corruptionRegistry.close();
-    closeDirectories(this.#directories, brokerEpoch, this.#shutdownReporter);
+    closeDirectories(this.#directories, { brokerEpoch, hasUnverifiedLogs }, this.#shutdownReporter);
     this.#logs.clear();
   }
 

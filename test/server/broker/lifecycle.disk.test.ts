@@ -86,7 +86,7 @@ describe('the clean shutdown file', () => {
     return { restart: () => planned.start(1), readFile: (): unknown => JSON.parse(readFileSync(path, 'utf8')) };
   }
 
-  test('has the broker epoch again when a broker has started after a kill', async () => {
+  test('has only the broker epoch when a broker has started after a kill', async () => {
     const { restart, readFile } = await stoppedNode(true);
     const server = await restart();
     const brokerEpoch = server.view.metadata.brokers.get(1)?.epoch;
@@ -95,8 +95,8 @@ describe('the clean shutdown file', () => {
   });
 
   test.each([
-    { what: 'no broker epoch', after: 'a kill', isKilled: true },
-    { what: 'the new broker epoch', after: 'a clean stop', isKilled: false },
+    { what: 'unverified logs', after: 'a kill', isKilled: true },
+    { what: 'only the new broker epoch', after: 'a clean stop', isKilled: false },
   ])('has $what when a broker stops before it starts its partitions after $after', async ({ isKilled }) => {
     const { restart, readFile } = await stoppedNode(isKilled);
     // A registered broker starts its partitions when the response to a heartbeat says that it has caught up.
@@ -106,7 +106,7 @@ describe('the clean shutdown file', () => {
     const [, { brokerEpoch }] = await until('the broker is registered', () => dropped.mock.calls[0]);
     await closeAll();
     expect(await started).toMatchObject({ errorName: 'SHUTDOWN_IN_PROGRESS' });
-    expect(readFile()).toEqual({ version: 0, brokerEpoch: isKilled ? -1 : brokerEpoch });
+    expect(readFile()).toEqual({ version: 0, brokerEpoch, ...(isKilled && { hasUnverifiedLogs: true }) });
   });
 });
 

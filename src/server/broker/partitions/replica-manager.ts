@@ -457,7 +457,7 @@ export class ReplicaManager {
 
   /** True after an unclean shutdown, until the empty logs are compared with the other replicas. */
   get hasUnverifiedLogs(): boolean {
-    if (this.#options.logManager.previousBrokerEpoch >= 0) return false;
+    if (!this.#options.logManager.needsVerification) return false;
     return this.#isStarting || this.replication.lostReplicas.hasSuspects;
   }
 

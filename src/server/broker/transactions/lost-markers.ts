@@ -50,7 +50,7 @@ export class LostMarkers {
     try {
       const histories = readHistories(stateLogs, new Set(ongoing.map(({ open }) => open.producerId)));
       const isIntact = logManager.corruptionRegistry.all.length === 0 && logManager.lostLogs.names.length === 0;
-      if (isIntact && logManager.previousBrokerEpoch >= 0) return;
+      if (isIntact && !logManager.needsVerification) return;
       for (const { log, open } of ongoing) {
         const outcome = this.#outcomeOf(log, open, histories.get(open.producerId));
         if (outcome !== undefined) getOrInsert(this.#lost, log, () => []).push({ open, outcome });

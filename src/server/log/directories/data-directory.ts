@@ -25,7 +25,16 @@ import { runSyncSteps, type SyncCallback, type SyncStep } from './sync-steps.ts'
 import { parseCheckpointRows } from './text-file.ts';
 
 const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
+const CLEAN_SHUTDOWN_TEXT =
+  /^\s*\{\s*"version"\s*:\s*0\s*,\s*"brokerEpoch"\s*:\s*(-?\d+)\s*(,"hasUnverifiedLogs":true)?\}\s*$/;
 const LOGS_PER_BLOCK = 64;
+
+/** The contents of the clean shutdown file. */
+export interface CleanShutdown {
+  readonly brokerEpoch: number;
+  /** True when the checks after an earlier unclean shutdown have not ended. Apache Kafka ignores this field. */
+  readonly hasUnverifiedLogs: boolean;
+}
 
 /** The contents of a data directory's checkpoint files at startup. */
 export interface CheckpointedOffsets {
@@ -47,8 +56,8 @@ export class DataDirectory {
   readonly directoryId: Uuid;
   readonly limits: DirectoryLimits;
   readonly hadCleanShutdown: boolean;
-  /** The broker epoch in the clean shutdown file; -1 after an unclean shutdown. */
-  readonly cleanShutdownEpoch: number;
+  /** Undefined after an unclean shutdown. */
+  readonly cleanShutdown: CleanShutdown | undefined;
   readonly initialOffsets: CheckpointedOffsets;
   /** True when cleaner-offset-checkpoint was missing or malformed at startup. */
   readonly hasLostCleanerOffsets: boolean = false;
@@ -82,9 +91,8 @@ export class DataDirectory {
     this.#lock = lockDirectory(fileSystem, path, logger);
     try {
       this.directoryId = this.#readDirectoryId();
-      const cleanShutdownEpoch = this.#readCleanShutdown();
-      this.hadCleanShutdown = cleanShutdownEpoch !== undefined;
-      this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
+      this.cleanShutdown = this.#readCleanShutdown();
+      this.hadCleanShutdown = this.cleanShutdown !== undefined;
       // A crash during log loading must count as an unclean shutdown.
       fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
       if (this.hadCleanShutdown) fileSystem.syncDirectory(path);
@@ -130,14 +138,12 @@ export class DataDirectory {
     );
   }
 
-  // Returns the broker epoch; undefined after an unclean shutdown.
-  #readCleanShutdown(): number | undefined {
+  #readCleanShutdown(): CleanShutdown | undefined {
     const { fileSystem, logger } = this.#environment;
     const path = `${this.path}/${CLEAN_SHUTDOWN}`;
     if (!fileSystem.exists(path)) return undefined;
-    const text = fileSystem.readFile(path).toString();
-    const epoch = /^\s*\{\s*"version"\s*:\s*0\s*,\s*"brokerEpoch"\s*:\s*(-?\d+)\s*\}\s*$/.exec(text)?.[1];
-    if (epoch !== undefined) return Number(epoch);
+    const [, epoch, unverified] = CLEAN_SHUTDOWN_TEXT.exec(fileSystem.readFile(path).toString()) ?? [];
+    if (epoch !== undefined) return { brokerEpoch: Number(epoch), hasUnverifiedLogs: unverified !== undefined };
     logger.warn(`${path} is damaged: the last shutdown is treated as unclean`);
     return undefined;
   }
@@ -289,13 +295,13 @@ export class DataDirectory {
    * Writes the checkpoints and the clean shutdown file, then unlocks the directory. All logs must already be closed
    * cleanly.
    */
-  closeCleanly(brokerEpoch: number): void {
+  closeCleanly({ brokerEpoch, hasUnverifiedLogs }: CleanShutdown): void {
     // Kafka leaves these files with a line for every log, even if all offsets are 0.
     for (const checkpoint of this.#checkpoints) checkpoint.invalidate();
     this.checkpointHighWatermarks();
     this.checkpointOffsets();
     this.#cleanerOffsets.file.flush();
-    const content = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
+    const content = JSON.stringify({ version: 0, brokerEpoch, ...(hasUnverifiedLogs && { hasUnverifiedLogs }) });
     this.#environment.fileSystem.writeFileAtomically(`${this.path}/${CLEAN_SHUTDOWN}`, content);
     this.#unlock();
   }

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../common/base/logger.ts';
 import type { DataDirectories } from '../directories/data-directories.ts';
-import type { DataDirectory } from '../directories/data-directory.ts';
+import type { CleanShutdown, DataDirectory } from '../directories/data-directory.ts';
 import type { PartitionLog } from '../partition-log.ts';
 import type { ShutdownReporter } from './shutdown-reporter.ts';
 
@@ -45,7 +45,7 @@ export async function flushForShutdown(
 /** Closes all logs, and then their directories, which can hold no more reports after that. */
 export function closeDirectories(
   directories: DataDirectories,
-  brokerEpoch: number,
+  shutdown: CleanShutdown,
   reporter: ShutdownReporter | undefined,
 ): void {
   const forEachOpen = (close: (directory: DataDirectory) => void): void => {
@@ -67,6 +67,6 @@ export function closeDirectories(
   forEachOpen((directory) => {
     // A directory that waits for its rename holds a log that was not closed cleanly.
     if (directory.hasFailed || directories.renames.hasPendingIn(directory.path)) directory.closeUncleanly();
-    else directory.closeCleanly(brokerEpoch);
+    else directory.closeCleanly(shutdown);
   });
 }

@@ -105,7 +105,7 @@ export class LostReplicas {
       const effect = 'only another replica can bring its records back';
       if (wasMissing) logger.error(`${partition} was in a log directory that is gone: ${effect}`);
       this.#startRecovery(partition, 'lost', wasMissing);
-    } else if (registration.replicas.length > 1 && logManager.previousBrokerEpoch < 0) {
+    } else if (registration.replicas.length > 1 && logManager.needsVerification) {
       // The checkpoints are some seconds behind, so they may not know the first records.
       this.#startRecovery(partition, 'suspect', true);
     }
@@ -145,6 +145,13 @@ export class LostReplicas {
   /** True while the other replicas may still show that an empty log has lost records. */
   get hasSuspects(): boolean {
     return [...this.#recoveries.values()].some(({ phase }) => phase === 'suspect');
+  }
+
+  /** True while a replica has a loss that no checkpoint shows, so that the next start would not know it. */
+  get hasUnrecordedLoss(): boolean {
+    return [...this.#recoveries.values()].some(
+      ({ phase, formerEndOffset }) => phase === 'lost' && formerEndOffset === undefined,
+    );
   }
 
   /** True while this class decides which data dir is reported to the controller. */

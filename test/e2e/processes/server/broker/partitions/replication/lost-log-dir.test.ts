@@ -30,10 +30,14 @@ const ALL = [1, 2, 3];
 /** A controller, and three brokers with the topic `t`. Each partition has the given replicas; the first has two records. */
 async function clusterWith(
   replicas: number[],
-  { minIsr = 1, partitionCount = 1, maxEagerLogs = 1000, properties = {} } = {},
+  { minIsr = 1, partitionCount = 1, maxEagerLogs = 1000, properties = {}, onError = () => {} } = {},
 ) {
   const errors: string[] = [];
-  const environment = { maxEagerLogs, logger: { ...silentLogger, error: (line: string) => void errors.push(line) } };
+  const error = (line: string): void => {
+    errors.push(line);
+    onError();
+  };
+  const environment = { maxEagerLogs, logger: { ...silentLogger, error } };
   const planned = await plan([
     { id: CONTROLLER, roles: 'controller' },
     ...ALL.map((id) => ({ id, roles: 'broker', environment, properties })),
@@ -58,12 +62,15 @@ async function clusterWith(
       }),
     );
   await start(CONTROLLER, ...ALL);
-  const assignments = Array.from({ length: partitionCount }, (_, i) => ({ partitionIndex: i, brokerIds: replicas }));
-  const configs = [{ name: 'min.insync.replicas', value: String(minIsr) }];
-  await (await connect(node(1))).send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments, configs }],
-    timeoutMs: 60_000,
-  });
+  const createTopic = async (name: string, brokerIds: number[]) => {
+    const assignments = Array.from({ length: partitionCount }, (_, i) => ({ partitionIndex: i, brokerIds }));
+    const configs = [{ name: 'min.insync.replicas', value: String(minIsr) }];
+    await (await connect(node(1))).send(createTopicsRequest, createTopicsResponse, 7, {
+      topics: [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }],
+      timeoutMs: 60_000,
+    });
+  };
+  await createTopic('t', replicas);
   await produce('a', 'b');
   await untilInSync(replicas, 2);
   const path = (id: number, ...names: string[]): string => join(planned.directory, String(id), ...names);
@@ -75,7 +82,20 @@ async function clusterWith(
     const connection = await connect(await leader());
     await connection.send(deleteRecordsRequest, deleteRecordsResponse, 2, { topics, timeoutMs: 60_000 });
   };
-  return { start, stop, node, leader, produce, deleteRecords, untilInSync, untilLoss, path, values, errors };
+  return {
+    start,
+    stop,
+    node,
+    leader,
+    createTopic,
+    produce,
+    deleteRecords,
+    untilInSync,
+    untilLoss,
+    path,
+    values,
+    errors,
+  };
 }
 
 function remove(directory: string, isRemoved: (name: string) => boolean = () => true): void {
@@ -145,16 +165,50 @@ test('after a kill before the first checkpoint, the other replicas show the loss
   expect(cluster.errors).toEqual([expect.stringMatching(/^t-0 was found empty here, though broker \d has records/)]);
 });
 
-test('a clean stop before the other replicas have responded does not hide the loss', async () => {
-  // A broker waits this long for the other replicas.
-  const cluster = await clusterWith(ALL, { properties: { 'broker.session.timeout.ms': '600000' } });
+/** A broker waits this long for the other replicas. */
+const LONG_SESSION = { 'broker.session.timeout.ms': '600000' };
+
+test('clean stops before the other replicas have responded do not hide the loss', async () => {
+  const cluster = await clusterWith(ALL, { properties: LONG_SESSION });
   await cluster.stop(3, 2, 1);
   remove(cluster.path(1), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
-  await cluster.start(1);
-  await cluster.stop(1);
+  for (let stops = 0; stops < 2; stops++) {
+    await cluster.start(1);
+    await cluster.stop(1);
+  }
   await cluster.start(2, 3);
   await cluster.start(1);
   expect(await cluster.values()).toEqual(['a', 'b']);
+});
+
+test('a clean stop before the controller knows of the loss does not hide it', async () => {
+  let onError = (): void => {};
+  const cluster = await clusterWith(ALL, { properties: LONG_SESSION, onError: () => onError() });
+  await cluster.stop(3, 2, 1);
+  remove(cluster.path(1), (name) => isDirectory(name) || isMark(name) || name.endsWith('-offset-checkpoint'));
+  await cluster.start(1);
+  const first = cluster.node(1);
+  onError = () => first.isolateFrom([CONTROLLER]);
+  await cluster.start(2, 3);
+  await until('the loss is found', () => cluster.errors.length > 0);
+  onError = () => {};
+  await cluster.stop(1);
+  await cluster.start(1);
+  expect(await cluster.values()).toEqual(['a', 'b']);
+});
+
+test('a broker with an empty log that it could not verify stays in the ELR of its other partitions', async () => {
+  const cluster = await clusterWith([1, 2], { minIsr: 2 });
+  await cluster.createTopic('empty', [3, 1]);
+  await until('both have the topic', () => [1, 3].every((id) => cluster.node(id).view.replica('empty', 0)));
+  await cluster.stop(1, 3);
+  remove(cluster.path(1), isMark);
+  await cluster.start(1);
+  await cluster.untilInSync([1, 2], 2);
+  await cluster.stop(2, 1);
+  await cluster.start(1);
+  await until('broker 1 leads', () => cluster.node(1).view.replica('t', 0)?.leadership);
+  expect(cluster.node(1).view.replica('empty', 0)?.registration.leader).toBe(-1);
 });
 
 // With the directory of a deleted replica, the checkpoints may be that replica's. They then show no loss.
