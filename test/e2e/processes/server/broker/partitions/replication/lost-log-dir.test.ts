@@ -2,7 +2,7 @@
  * Goal: a broker that has lost the records of a partition does not lead it while another replica has them, whichever replica the
  * controller would elect. It says so in its log and to the doctor. The simulation adds real kills and every order of events.
  */
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../../../../../../src/common/base/logger.ts';
@@ -149,6 +149,8 @@ test('the replica with the newest records leads, also after a second restart, an
   await cluster.start(1, 2);
   await until('broker 3 is awaited', () => cluster.node(1).view.lostReplicas()[0]?.awaited.join() === '3');
   await cluster.stop(1);
+  // The checkpoints show this loss, so the broker keeps its epoch, and with it its place in the ELR of other partitions.
+  expect(readFileSync(cluster.path(1, '.kafka_cleanshutdown'), 'utf8')).toMatch(/"brokerEpoch":\d+\}/);
   await cluster.start(1, 3);
   await cluster.untilInSync(ALL, 3);
   expect(await cluster.values()).toEqual(['a', 'b', 'c']);
