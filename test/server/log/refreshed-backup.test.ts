@@ -476,3 +476,66 @@ test('a gap that ends at the offset of the cleaner moves nothing aside', () => {
   broker.start();
   expect(broker.log.segmentBaseOffsets).toEqual([0, 2, 4]);
 });
+
+describe('a merged segment without indexes, whose last batch is newer than the backup', () => {
+  function restore(records: string, epoch: number, hasEmptySegment = false): Broker {
+    const broker = new Broker(COMPACT);
+    for (const old of ['a=1', 'a=2', 'a=3']) {
+      broker.add(old);
+      if (old !== 'a=3') broker.log.roll();
+    }
+    const refresh = broker.backUp();
+    broker.log.roll();
+    broker.add(records, epoch);
+    broker.compact();
+    expect(broker.log.segmentBaseOffsets).toHaveLength(2);
+    broker.manager.close(1);
+    refresh();
+    broker.disk.remove(pathOf(0, '.timeindex'));
+    if (hasEmptySegment)
+      for (const suffix of ['.log', '.timeindex']) broker.disk.writeFileAtomically(pathOf(1, suffix), '');
+    broker.start();
+    return broker;
+  }
+
+  test.each([
+    { proof: 'its leader epoch', records: 'a=4', epoch: 1, contents: ['3:4'] },
+    { proof: 'the batch before the gap', records: 'b=1 a=4 a=5', epoch: 0, contents: ['3:1', '5:5'] },
+  ])('replaces the old segments if $proof confirms its offset', ({ records, epoch, contents }) => {
+    const { log } = restore(records, epoch);
+    expect([contentsOf(log), log.corruptions]).toEqual([contents, []]);
+  });
+
+  test.each([false, true])(
+    'is damaged, but stays whole, if nothing confirms its offset (before an empty segment: %s)',
+    (hasEmptySegment) => {
+      const broker = restore('a=4', 0, hasEmptySegment);
+      for (let starts = 0; starts < 2; starts++) {
+        expect(() => contentsOf(broker.log)).toThrow('The record at offset 0 is damaged');
+        expect(broker.disk.readFile(pathOf(0)).readBigInt64BE()).toBe(3n);
+        broker.manager.close(1);
+        broker.start();
+      }
+    },
+  );
+});
+
+test.each([
+  { what: 'the same leader epoch', epoch: 1, epochs: '1\n1 0' },
+  { what: 'a later leader epoch', epoch: 2, epochs: '2\n1 0\n2 1' },
+  { what: 'the first known leader epoch', epoch: 1, epochs: '1\n1 2' },
+  { what: 'an outdated leader epoch', epoch: 1, epochs: '1\n0 0' },
+])('the only batch of a segment sets nothing aside if its wrong base offset is in $what', ({ epoch, epochs }) => {
+  const broker = new Broker();
+  for (const records of ['a=0', 'b=1 c=2 d=3']) {
+    broker.add(records, records === 'a=0' ? 1 : epoch);
+    broker.log.roll();
+  }
+  broker.add('e=4', epoch);
+  broker.manager.close(1);
+  broker.disk.writeFileAtomically('/data/t-0/leader-epoch-checkpoint', `0\n${epochs}\n`);
+  broker.disk.writeFileAtomically('/data/cleaner-offset-checkpoint', '0\n1\nt 0 4\n');
+  broker.disk.flipBit(pathOf(0), 7, 1);
+  broker.start();
+  expect(contentsOf(broker.log, 1)).toEqual(['1:1', '2:2', '3:3', '4:4']);
+});

@@ -32,20 +32,24 @@ export function findMergedSegments(
     if (typeof last === 'string' || last.lastOffset < nextOffset || !hasValidCrc(segment, last.position, last))
       continue;
     const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
-    // The CRC does not cover the base offset, so an index, a copy or the batch before it must confirm it.
+    // The CRC does not cover the base offset, so an index, a copy, the leader epochs or the batch before it must confirm it.
     const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
     const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset, 'full'));
     const isCopied = copy !== undefined && attempt(() => isSameBatch(segment, last, copy)) === true;
     const hidesNoRecords = covered.every((other) => other.sizeBytes === 0 && other.nextSegment !== undefined);
-    if (!isIndexed && !isCopied && !hidesNoRecords && last.expectedOffset !== last.firstOffset) continue;
+    const isInEpoch = epochs.epochForOffset(last.lastOffset) === last.leaderEpoch;
+    const isOfLaterEpoch = isInEpoch && last.leaderEpoch > (epochs.epochForOffset(nextOffset - 1) ?? Infinity);
+    // The batch before it confirms it if the two are adjacent, or if it leaves no offset before the next segment.
+    const followsPrevious = last.expectedOffset === last.firstOffset || (last.expectedOffset ?? 0) >= nextOffset;
+    if (!isIndexed && !isCopied && !hidesNoRecords && !isOfLaterEpoch && !followsPrevious) continue;
     // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work, unless another leader
     // has written that offset: a follower copies gaps, and its truncation may have been undone.
     const isSameWrite = copy !== undefined && batch.partitionLeaderEpoch(copy.buffer, copy.at) === last.leaderEpoch;
     const whole = readLastHeader(segment, segment.sizeBytes, 0);
     const followsGap = isSameWrite && typeof whole !== 'string' && whole.expectedOffset !== whole.firstOffset;
     // A segment below the checkpoint may itself be from a backup, and end with records that were truncated.
-    const isInLog = isSameWrite || epochs.epochForOffset(last.lastOffset) === last.leaderEpoch;
+    const isInLog = isSameWrite || isInEpoch;
     const isCleaned = (last.lastOffset < cleanedOffset && isInLog) || followsGap;
     for (const other of covered) {
       const own = readLastHeader(other, other.sizeBytes);

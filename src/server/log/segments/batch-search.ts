@@ -93,6 +93,10 @@ export function hasInconsistentHeader(
   expectedOffset: number | undefined,
   expectedEpoch: number | undefined,
 ): boolean {
+  // A segment's last batch must not jump to the offsets of a later segment. A start would otherwise remove it as truncated.
+  const isLast = position + header.sizeBytes === range.endPosition;
+  const endOffset = range.nextSegment?.baseOffset ?? Infinity;
+  if (isLast && (expectedOffset ?? Infinity) < endOffset && endOffset <= header.firstOffset) return true;
   const next = nextBatchLocation({ range, position, header });
   if (next === undefined || !areOutOfOrder(header, next.header)) return false;
   const third = nextBatchLocation(next)?.header;
