@@ -75,6 +75,23 @@ describe('starting and stopping', () => {
     second.close(18);
   });
 
+  test('the logs need verification until every directory was closed without unverified logs', () => {
+    const directories = [formatted(), temporaryDirectory()];
+    const [first = '', second = ''] = directories;
+    writeFileSync(join(second, 'meta.properties'), `directory.id=${TOPIC_ID}\n`);
+    const startAndStop = (hasUnverifiedLogs: boolean): [number, boolean] => {
+      const { manager } = open(directories);
+      const { previousBrokerEpoch, needsVerification } = manager;
+      manager.close(17, hasUnverifiedLogs);
+      return [previousBrokerEpoch, needsVerification];
+    };
+    expect(startAndStop(true)).toEqual([-1, true]);
+    expect(startAndStop(true)).toEqual([17, true]);
+    writeFileSync(join(first, '.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":17}');
+    expect(startAndStop(false)).toEqual([17, true]);
+    expect(startAndStop(false)).toEqual([17, false]);
+  });
+
   test('after a crash the logs are recovered, and the last checkpoints are used', () => {
     const directory = formatted();
     const { manager, clock } = open([directory], {}, { segmentBytes: 300 });

@@ -17,6 +17,16 @@ import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
 
 const LAST_OFFSET_DELTA_AT = 23;
 
+/** Appends one batch with these values, as a follower that copies it from a leader. */
+function copyBatch({ clock, log }: Broker, baseOffset: number, epoch: number, ...values: string[]): void {
+  const builder = new BatchBuilder();
+  for (const value of values) builder.append(clock.nowMs(), Buffer.from('key'), Buffer.from(value));
+  const bytes = builder.finish();
+  bytes.writeBigInt64BE(BigInt(baseOffset));
+  bytes.writeInt32BE(epoch, PARTITION_LEADER_EPOCH_AT);
+  log.appendAsFollower(bytes, epoch);
+}
+
 describe('a refreshed backup', () => {
   test.each(['a stop', 'a kill'])('keeps the records that replaced a truncated segment, after %s', (end) => {
     const broker = new Broker();
@@ -362,6 +372,41 @@ describe('truncated records that are back', () => {
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '1:2', '2:3'], []]);
   });
 
+  test('give way to a batch without an index entry that begins before their segment', () => {
+    const broker = new Broker();
+    broker.add('a=1 b=old');
+    broker.log.roll();
+    broker.add('c=old');
+    const refresh = broker.backUp();
+    broker.log.truncateTo(1);
+    copyBatch(broker, 1, 1, '2', '3', '4');
+    broker.manager.close(1);
+    refresh();
+    broker.disk.remove(pathOf(0, '.timeindex'));
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.segmentBaseOffsets]).toEqual([['0:1', '1:2', '2:3', '3:4'], [0]]);
+  });
+
+  test.each([
+    { what: 'one batch that reaches into the next segment', batches: [{ offset: 1, values: ['old', 'old', 'old'] }] },
+    // A scan of headers does not read the header after a batch of this size together with it.
+    { what: 'large batches after a gap', batches: [5, 6].map((offset) => ({ offset, values: ['x'.repeat(5000)] })) },
+  ])('are removed from their file if they are $what', ({ batches }) => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    const { sizeBytes } = broker.log;
+    for (const { offset, values } of batches) copyBatch(broker, offset, 0, ...values);
+    const untruncated = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    copyBatch(broker, 1, 1, '2');
+    broker.log.roll();
+    broker.add('c=3', 1);
+    broker.kill();
+    broker.disk.writeFileAtomically(pathOf(0), untruncated);
+    broker.start();
+    expect([broker.disk.fileSizeBytes(pathOf(0)), contentsOf(broker.log, 2)]).toEqual([sizeBytes, ['2:3']]);
+  });
+
   test("give way to the next segment below the cleaner's checkpoint, when their own segment was deleted", () => {
     const broker = new Broker(COMPACT);
     broker.add('a=1 b=old');
@@ -433,8 +478,8 @@ test('a wrong base offset does not set the empty active segment aside', () => {
   ]);
 });
 
-test('a wrong base offset does not set a segment with records aside', () => {
-  const broker = new Broker();
+test.each([1, 4096])('a wrong base offset sets no records aside, index.interval.bytes %i', (indexIntervalBytes) => {
+  const broker = new Broker({ indexIntervalBytes });
   broker.add('a=1 b=1');
   broker.log.roll();
   broker.add('c=1 d=2');
@@ -506,6 +551,24 @@ describe('a merged segment without indexes, whose last batch is newer than the b
     expect([contentsOf(log), log.corruptions]).toEqual([contents, []]);
   });
 
+  test.each([
+    { proof: 'a leader epoch that begins', first: 'a=1', epoch: 1, contents: ['4:5'] },
+    { proof: 'a gap that begins', first: 'b=1', epoch: 0, contents: ['0:1', '4:5'] },
+  ])('replaces the old segment if $proof at its base offset confirms the batch', ({ first, epoch, contents }) => {
+    const broker = new Broker(COMPACT);
+    broker.add(first);
+    broker.log.roll();
+    broker.add('a=2 a=3', epoch);
+    const refresh = broker.backUp();
+    broker.add('a=4 a=5', epoch);
+    broker.compact();
+    broker.manager.close(1);
+    refresh();
+    broker.disk.remove(pathOf(0, '.timeindex'));
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+  });
+
   test.each([false, true])(
     'is damaged, but stays whole, if nothing confirms its offset (before an empty segment: %s)',
     (hasEmptySegment) => {
@@ -538,4 +601,16 @@ test.each([
   broker.disk.flipBit(pathOf(0), 7, 1);
   broker.start();
   expect(contentsOf(broker.log, 1)).toEqual(['1:1', '2:2', '3:3', '4:4']);
+});
+
+test('the only batch of a segment is damaged if its wrong base offset is that of the next segment', () => {
+  const broker = new Broker();
+  broker.add('a=1');
+  broker.log.roll();
+  broker.add('b=2');
+  broker.manager.close(1);
+  broker.disk.flipBit(pathOf(0), 7, 0);
+  broker.start();
+  expect(() => contentsOf(broker.log)).toThrow('The record at offset 0 is damaged');
+  expect(contentsOf(broker.log, 1)).toEqual(['1:2']);
 });

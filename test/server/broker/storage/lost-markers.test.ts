@@ -2,11 +2,14 @@
 import { appendFileSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../../src/common/base/clock.ts';
+import { DEFAULT_LOG_CONFIG } from '../../../../src/common/configs/topic-configs.ts';
 import { maxTimestamp } from '../../../../src/common/records/record-batch.ts';
+import { LogManager } from '../../../../src/server/log/log-manager.ts';
 import { offsetFileName } from '../../../../src/server/log/segments/log-files.ts';
 import { batchPositions, CorruptibleBroker } from '../../../support/corruptible-broker.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import { until } from '../../../support/wait.ts';
+import { setUp } from '../../log/harness.ts';
 
 /** Starts a broker with the topics `t` and `u`, whose clock is a minute ahead. */
 async function startAhead() {
@@ -56,6 +59,20 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.findings()).toMatchObject([
       { sentence: expect.stringContaining(`has lost offsets from ${offset} on`) },
     ]);
+  });
+
+  test('a marker is written again after a clean stop that came before the logs were verified', async () => {
+    const it = await CorruptibleBroker.start(['t']);
+    await transact(it, 'commit1', 'abort', 'commit2');
+    await it.restart('kill', () => {
+      it.corrupt('cut', 't-0', 3);
+      // Any damage that the start reports would also make it compare the transactions.
+      for (const path of it.files('t-0', /txnindex/)) rmSync(path);
+      const { environment } = setUp();
+      LogManager.open({ directories: [it.path()], configOf: () => DEFAULT_LOG_CONFIG, environment }).close(1, true);
+    });
+    await transact(it, 'commit3');
+    expect(await it.read('t')).toEqual({ values: ['commit1', 'commit3'], errors: new Map() });
   });
 
   test('a marker is written again when the first transaction of its producer had several batches', async () => {
