@@ -407,6 +407,25 @@ describe('truncated records that are back', () => {
     expect([broker.disk.fileSizeBytes(pathOf(0)), contentsOf(broker.log, 2)]).toEqual([sizeBytes, ['2:3']]);
   });
 
+  test.each([
+    { what: 'an empty active segment', oldEpoch: 0, offsets: [] },
+    { what: 'records of an earlier leader epoch', oldEpoch: 2, offsets: [1, 2] },
+    { what: 'such records in several segments', oldEpoch: 2, offsets: [1, 6] },
+  ])('with a gap give way to $what', ({ oldEpoch, offsets }) => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    for (const offset of [1, 5]) copyBatch(broker, offset, oldEpoch, 'old');
+    const untruncated = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    broker.log.roll();
+    for (const offset of offsets) copyBatch(broker, offset, 1, 'new');
+    if (offsets.includes(6)) broker.log.roll();
+    broker.kill();
+    broker.disk.writeFileAtomically(pathOf(0), untruncated);
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', ...offsets.map((offset) => `${offset}:new`)]);
+  });
+
   test("give way to the next segment below the cleaner's checkpoint, when their own segment was deleted", () => {
     const broker = new Broker(COMPACT);
     broker.add('a=1 b=old');

@@ -39,10 +39,13 @@ export function findMergedSegments(
     const isCopied = copy !== undefined && attempt(() => isSameBatch(segment, last, copy)) === true;
     const hidesNoRecords = covered.every((other) => other.sizeBytes === 0 && other.nextSegment !== undefined);
     const isInEpoch = epochs.epochForOffset(last.lastOffset) === last.leaderEpoch;
-    const isOfLaterEpoch = isInEpoch && last.leaderEpoch > (epochs.epochForOffset(nextOffset - 1) ?? Infinity);
-    // The batch before it confirms it if the two are adjacent, or if it leaves no offset before the next segment.
-    const followsPrevious = last.expectedOffset === last.firstOffset || (last.expectedOffset ?? 0) >= nextOffset;
-    if (!isIndexed && !isCopied && !hidesNoRecords && !isOfLaterEpoch && !followsPrevious) continue;
+    // A truncation that was undone leaves the same gap. But it removes the batch's epoch, or leaves no segment after the batch.
+    const mayBeMerged = isInEpoch && covered.at(-1)?.nextSegment !== undefined;
+    const fitsNoEarlier =
+      last.leaderEpoch > (epochs.epochForOffset(nextOffset - 1) ?? Infinity) ||
+      (last.expectedOffset ?? 0) >= nextOffset;
+    const isConfirmed = isIndexed || isCopied || (mayBeMerged && fitsNoEarlier);
+    if (!isConfirmed && !hidesNoRecords && last.expectedOffset !== last.firstOffset) continue;
     // The cleaner writes its checkpoint only after a pass. Until then, a gap shows its work, unless another leader
     // has written that offset: a follower copies gaps, and its truncation may have been undone.
     const isSameWrite = copy !== undefined && batch.partitionLeaderEpoch(copy.buffer, copy.at) === last.leaderEpoch;
