@@ -455,10 +455,10 @@ export class ReplicaManager {
     }
   }
 
-  /** True after an unclean shutdown, until the empty logs are compared with the other replicas. */
+  /** True when the next start must compare the empty logs with the other replicas, even after a clean shutdown. */
   get hasUnverifiedLogs(): boolean {
-    if (!this.#options.logManager.needsVerification) return false;
-    return this.#isStarting || this.replication.lostReplicas.hasSuspects;
+    const { needsVerification } = this.#options.logManager;
+    return (needsVerification && this.#isStarting) || this.replication.lostReplicas.hasUnverifiedLogs;
   }
 
   /** Resigns all leaderships for a clean shutdown, and completes all delayed requests. */

@@ -142,15 +142,18 @@ export class LostReplicas {
     return phase === 'lost' || phase === 'suspect';
   }
 
-  /** True while the other replicas may still show that an empty log has lost records. */
-  get hasSuspects(): boolean {
-    return [...this.#recoveries.values()].some(({ phase }) => phase === 'suspect');
+  /** True while a replica must not lead for a reason that no checkpoint shows. */
+  get hasUnverifiedLogs(): boolean {
+    return [...this.#recoveries].some(
+      ([partition, { formerEndOffset }]) => formerEndOffset === undefined && this.blocksLeadership(partition),
+    );
   }
 
-  /** True while a replica has a loss that no checkpoint shows, so that the next start would not know it. */
+  /** True while a replica has a loss that neither a checkpoint nor the metadata shows. */
   get hasUnrecordedLoss(): boolean {
-    return [...this.#recoveries.values()].some(
-      ({ phase, formerEndOffset }) => phase === 'lost' && formerEndOffset === undefined,
+    return [...this.#recoveries].some(
+      ([partition, { phase, formerEndOffset }]) =>
+        phase === 'lost' && formerEndOffset === undefined && this.#directoryOf(partition) !== LOST_DIRECTORY,
     );
   }
 

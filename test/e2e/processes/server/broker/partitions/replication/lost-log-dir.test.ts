@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../../../../../../src/common/base/logger.ts';
+import { LOST_DIRECTORY } from '../../../../../../../src/common/base/uuid.ts';
 import {
   createTopicsRequest,
   createTopicsResponse,
@@ -211,6 +212,34 @@ test('a broker with an empty log that it could not verify stays in the ELR of it
   await cluster.start(1);
   await until('broker 1 leads', () => cluster.node(1).view.replica('t', 0)?.leadership);
   expect(cluster.node(1).view.replica('empty', 0)?.registration.leader).toBe(-1);
+});
+
+test('a broker whose loss the controller knows stays in the ELR of its other partitions', async () => {
+  const cluster = await clusterWith([1, 2], { minIsr: 2 });
+  await cluster.createTopic('other', [3, 1]);
+  const other = (id: number) => cluster.node(id).view.replica('other', 0);
+  await until('both have the topic', () => other(1) && other(3));
+  await cluster.stop(3, 1);
+  remove(cluster.path(1));
+  await cluster.start(1);
+  await cluster.untilInSync([1, 2], 2);
+  const directoryOf = (topic: string, index: number) =>
+    cluster.node(1).view.replica(topic, 0)?.registration.directories[index];
+  await until('t is restored', () =>
+    cluster
+      .node(1)
+      .view.lostReplicas()
+      .some(({ state }) => state === 'restored'),
+  );
+  await until(
+    'only the other loss is left',
+    () => directoryOf('other', 1) === LOST_DIRECTORY && directoryOf('t', 0) !== LOST_DIRECTORY,
+  );
+  await cluster.stop(2, 1);
+  // The broker may already have asked to lead it again.
+  expect(readFileSync(cluster.path(1, '.kafka_cleanshutdown'), 'utf8')).toMatch(/:\d+,"hasUnverifiedLogs":true/);
+  await cluster.start(1);
+  await until('broker 1 leads', () => cluster.node(1).view.replica('t', 0)?.leadership);
 });
 
 // With the directory of a deleted replica, the checkpoints may be that replica's. They then show no loss.
