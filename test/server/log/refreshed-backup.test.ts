@@ -426,6 +426,28 @@ describe('truncated records that are back', () => {
     expect(contentsOf(broker.log)).toEqual(['0:1', ...offsets.map((offset) => `${offset}:new`)]);
   });
 
+  test('leave no missing range in a deleted segment, if their batch reaches into the next one', () => {
+    const broker = new Broker();
+    broker.add('a=1');
+    copyBatch(broker, 1, 0, 'old', 'old');
+    const backup = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    broker.add('b=2', 1);
+    broker.log.roll();
+    broker.add('c=3', 1);
+    broker.log.deleteRecordsBefore(2);
+    broker.clock.runFor(DEFAULT_LOG_CONFIG.fileDeleteDelayMs + 300_000);
+    broker.manager.close(1);
+    expect(broker.disk.exists(pathOf(0))).toBe(false);
+    broker.disk.writeFileAtomically(pathOf(0), backup);
+    for (let starts = 0; starts < 2; starts++) {
+      broker.start();
+      broker.manager.detectMissingRanges(broker.log, () => false);
+      expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([['0:1', '2:3'], []]);
+      broker.manager.close(1);
+    }
+  });
+
   test("give way to the next segment below the cleaner's checkpoint, when their own segment was deleted", () => {
     const broker = new Broker(COMPACT);
     broker.add('a=1 b=old');

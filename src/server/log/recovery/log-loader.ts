@@ -123,6 +123,9 @@ export class LogLoader {
       (segment) => !this.#withCorruptIndexes.has(segment) && !this.#truncatedSegments.has(segment),
     );
     const validatedStart = this.#checkpointedStartOffset();
+    // Removing a batch that reaches into the next segment can open a gap, which may be among deleted records.
+    for (const segment of this.#segments)
+      if (this.#withCorruptIndexes.has(segment)) this.#truncateOverlap(segment, segment.nextSegment);
     this.#findDeletedGap(validatedStart);
     const snapshots = names.filter((name) => name.endsWith(SNAPSHOT_SUFFIX)).flatMap((n) => offsetOfFileName(n) ?? []);
     const producers = this.#newProducers(snapshots);
