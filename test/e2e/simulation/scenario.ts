@@ -29,6 +29,8 @@ import { checkCoordinator } from './transactions/coordinator-check.ts';
 const TOPIC = 'events';
 const START_LIMIT_MS = 60_000;
 const SETTLE_LIMIT_MS = 60_000;
+const ONE_BATCH_BYTES = 200;
+const MEDIUM_SYNC_MS = 20;
 const IMAGE_CHECK_INTERVAL_MS = 500;
 const MIN_ACTIONS = 8;
 const MAX_ACTIONS = 24;
@@ -279,8 +281,18 @@ class Scenario {
     }
     this.#cluster.trace('all faults end');
     this.#faults.stop();
+    this.#endMetadataOverload();
     if (this.#loads.length > 0) this.#faults.levelClocks();
     if (isBare || random.int(3) === 0) await this.#outage();
+  }
+
+  /**
+   * A controller syncs after each fetch. With one batch per fetch, the slowest disk copies metadata more slowly than the faults
+   * create it. That backlog grows with the length of the seed, so this combination ends with the other faults.
+   */
+  #endMetadataOverload(): void {
+    if (Number(this.#plan.cluster.properties?.['controller.quorum.fetch.max.bytes']) !== ONE_BATCH_BYTES) return;
+    for (const { disk } of this.#cluster.controllers) disk.maxSyncMs = Math.min(disk.maxSyncMs, MEDIUM_SYNC_MS);
   }
 
   async #calmPeriod(): Promise<void> {

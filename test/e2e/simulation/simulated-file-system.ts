@@ -27,9 +27,9 @@ export interface SimulatedDiskOptions {
  */
 export class SimulatedFileSystem implements FileSystem {
   #root = new SimulatedDirectory();
+  maxSyncMs: number;
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #maxSyncMs: number;
   /** Increases with each crash or kill. Handles, locks and syncs from an earlier life do not work any more. */
   #life = 0;
   /** The life in which each lock file was locked. */
@@ -60,7 +60,7 @@ export class SimulatedFileSystem implements FileSystem {
   constructor(options: SimulatedDiskOptions) {
     this.#clock = options.clock;
     this.#random = options.random;
-    this.#maxSyncMs = options.maxSyncMs ?? 5;
+    this.maxSyncMs = options.maxSyncMs ?? 5;
   }
 
   /**
@@ -247,7 +247,7 @@ export class SimulatedFileSystem implements FileSystem {
         check();
         this.syncCount++;
         const endSync = file.beginSync();
-        this.#clock.schedule(this.#random.float() * this.#maxSyncMs, () => {
+        this.#clock.schedule(this.#random.float() * this.maxSyncMs, () => {
           if (life !== this.#life) return;
           const error = this.#failureOfSync(path, file);
           if (error === undefined) endSync();
@@ -378,7 +378,7 @@ export class SimulatedFileSystem implements FileSystem {
   syncDirectoryInBackground(path: string, done: (error: Error | undefined) => void): void {
     const life = this.#life;
     const endSync = this.#directory(path).beginSync();
-    this.#clock.schedule(this.#random.float() * this.#maxSyncMs, () => {
+    this.#clock.schedule(this.#random.float() * this.maxSyncMs, () => {
       if (life !== this.#life) return;
       const error = this.#failureOf(path);
       if (error === undefined) endSync();
