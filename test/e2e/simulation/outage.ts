@@ -1,4 +1,5 @@
 /** Takes one node out of a healthy cluster, for as long as it takes the others to commit new records without it. */
+import type { PartitionRegistration } from '../../../src/server/metadata/partition-registration.ts';
 import type { PartitionOracle } from './checks/oracle.ts';
 import { newestImage } from './faults.ts';
 import { pick } from './plan.ts';
@@ -47,14 +48,20 @@ export async function runOutage(context: OutageContext): Promise<boolean> {
   cluster.trace(`an outage begins: ${victim.host} ${cause}`);
   begin?.();
   await time.runFor(IN_FLIGHT_MS);
-  const targets = known.partitions.flatMap(({ replicas, removingReplicas }, index) => {
-    const others = replicas.filter((id) => id !== victim.id && !removingReplicas.includes(id));
-    if (others.length < MIN_INSYNC_REPLICAS) return [];
+  const needsVictim = ({ replicas, removingReplicas }: PartitionRegistration): boolean =>
+    replicas.filter((id) => id !== victim.id && !removingReplicas.includes(id)).length < MIN_INSYNC_REPLICAS;
+  const targets = known.partitions.flatMap((partition, index) => {
+    if (needsVictim(partition)) return [];
     const logs = cluster.nodes.flatMap(({ server }) => server?.internals.logManager.get(topic, index) ?? []);
     return { index, endOffset: Math.max(...logs.map(({ logEndOffset }) => logEndOffset)) };
   });
+  // A reassignment may commit after the outage has begun.
+  const hasShrunk = (index: number): boolean => {
+    const partition = newestImage(cluster)?.topic(topic)?.partitions[index];
+    return partition !== undefined && needsVictim(partition);
+  };
   await time.until(
-    () => targets.every(({ index, endOffset }) => oracle.endOffset(known.id, index) > endOffset),
+    () => targets.every(({ index, endOffset }) => oracle.endOffset(known.id, index) > endOffset || hasShrunk(index)),
     PROGRESS_LIMIT_MS,
     `while ${victim.host} ${cause}, the others commit no new records`,
   );
