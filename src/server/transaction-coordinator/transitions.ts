@@ -120,12 +120,14 @@ function countPartitions(topics: readonly NamedTopicPartitions[]): number {
 
 /**
  * EndTxn before KIP-890. The epoch is unchanged, so the same result without an ongoing transaction counts as a retry.
+ * It may also be the next transaction, which a new coordinator has begun. So a retry writes the state again, which a replaced
+ * coordinator cannot commit.
  */
 export function endInSameEpoch(context: TransitionContext, sender: TransactionProducer, isCommit: boolean): Transition {
   const { current, nowMs } = context;
   const checked = checkProducer(context, sender);
   if (current === undefined || checked.error !== undefined) return checked;
-  if (current.state !== 'Ongoing') return handleEndTxnRetry(current, isCommit);
+  if (current.state !== 'Ongoing') return isCompletedAs(current, isCommit) ? { next: current } : INVALID_STATE;
   const state = isCommit ? 'PrepareCommit' : 'PrepareAbort';
   return { next: withChanges(current, nowMs, { state, transactionVersion: 0 }) };
 }
@@ -142,7 +144,8 @@ export function endWithEpochBump(
   const hasPreviousEpoch =
     sender.producerId === current.producerId && sender.producerEpoch + 1 === current.producerEpoch;
   if (hasPreviousEpoch || isRetryOnEpochOverflow(current, sender)) {
-    return current.state === 'Ongoing' || current.state === 'Empty' ? FENCED : handleEndTxnRetry(current, isCommit);
+    if (current.state === 'Ongoing' || current.state === 'Empty') return FENCED;
+    return isCompletedAs(current, isCommit) ? UNCHANGED : INVALID_STATE;
   }
   const checked = checkProducer(context, sender);
   if (checked.error !== undefined) return checked;
@@ -151,8 +154,8 @@ export function endWithEpochBump(
   return prepareWithEpochBump(context, current, isCommit);
 }
 
-function handleEndTxnRetry({ state }: Transaction, isCommit: boolean): Transition {
-  return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort') ? UNCHANGED : INVALID_STATE;
+function isCompletedAs({ state }: Transaction, isCommit: boolean): boolean {
+  return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort');
 }
 
 function prepareWithEpochBump(

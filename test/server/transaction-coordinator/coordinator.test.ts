@@ -156,6 +156,23 @@ describe('replication', () => {
     expect(harness.end(0, false)).toEqual(['INVALID_TXN_STATE']);
   });
 
+  test.each([true, false])(
+    'an EndTxn retry before KIP-890 succeeds only after a write is replicated (commit: %s)',
+    (isCommit) => {
+      const harness = new Harness();
+      harness.add(0);
+      harness.end(0, isCommit, 0);
+      harness.answerMarkers();
+      const completed = harness.coordinator.describe('id');
+      harness.unreplicated = [];
+      const retried = harness.end(0, isCommit, 0);
+      expect([retried, harness.end(0, !isCommit, 0)]).toEqual([[], []]);
+      harness.replicate();
+      expect([retried, harness.markers, harness.coordinator.describe('id')]).toEqual([['1:0'], [], completed]);
+      expect(harness.end(0, !isCommit, 0)).toEqual(['INVALID_TXN_STATE']);
+    },
+  );
+
   test('a rejected last record is written later', () => {
     const harness = prepared();
     harness.rejectsRecords = true;

@@ -35,8 +35,8 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a commit of an aborted transaction counts as a retry',
     file: 'src/server/transaction-coordinator/transitions.ts',
-    from: "return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort') ? UNCHANGED : INVALID_STATE;",
-    to: 'return UNCHANGED;',
+    from: "return state === (isCommit ? 'CompleteCommit' : 'CompleteAbort');",
+    to: 'return true;',
   },
   {
     name: 'the coordinator lets a fenced producer add partitions and end transactions',
