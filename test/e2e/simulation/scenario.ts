@@ -306,7 +306,10 @@ class Scenario {
   async #outage(): Promise<void> {
     const isWell = (): boolean =>
       this.#faults.restoreNodes() && !this.#faults.isRecovering && this.#administrator.unsettled === undefined;
+    // The clients are still at work, and may leave a throttled replica no bandwidth.
+    const removal = this.#cluster.clock.schedule(SETTLE_LIMIT_MS / 3, () => this.#administrator.removeThrottles());
     await this.#time.until(isWell, SETTLE_LIMIT_MS, 'the cluster does not settle');
+    removal.cancel();
     const context = { cluster: this.#cluster, oracle: this.#partitions, time: this.#time };
     const unregister = (node: SimulatedNode): void => this.#administrator.unregister(node);
     if (await runOutage({ ...context, topic: TOPIC, unregister })) this.#outageCount++;

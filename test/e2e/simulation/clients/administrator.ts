@@ -75,7 +75,7 @@ const DEFAULT_CONFIGS: readonly Config[] = [
   { name: 'max.message.bytes', value: '500' },
 ];
 const MIN_VOTERS = 2;
-/** A few times the rate of the producers, so that a throttled replica catches up. */
+/** A few times the rate of the plain producers. The traffic of in-sync replicas counts, too, so transactions can use all of it. */
 const THROTTLE_BYTES_PER_SECOND = '10000';
 /** The errors for a request to delete records that are not committed, or that are in a topic that is only compacted. */
 const REJECTIONS: ReadonlySet<string> = new Set(['OFFSET_OUT_OF_RANGE', 'POLICY_VIOLATION']);
@@ -372,6 +372,14 @@ export class Administrator {
       () => {},
       { resourceType: RESOURCE_BROKER, resourceName: '' },
     );
+  }
+
+  /** Removes the throttles, as an administrator does when a replica does not catch up. */
+  removeThrottles(): void {
+    for (const side of ['leader', 'follower']) {
+      const change = { name: `${side}.replication.throttled.replicas`, configOperation: 1, value: null };
+      this.#alterConfig(change, () => {});
+    }
   }
 
   #changePolicy(): boolean {
