@@ -12,8 +12,8 @@ import { expectFailure, expectStopped, expectSuccess, runAction, untilEnded } fr
 export const stop: Step = async (run, instance) => {
   if (instance.pids?.length === 0) return false;
   const result = await runAction(run, instance, 'stop');
-  // A controller without its directory may exit when its brokers shut down. Kafka's script then also exits with 1.
-  const hasExited = instance.state === 'deleted' && result.stdout === 'No zookeeper server to stop\n';
+  // A node without its directory exits at its next write. Kafka's script then also exits with 1.
+  const hasExited = instance.state === 'deleted' && /^No (kafka|zookeeper) server to stop\n$/.test(result.stdout);
   if (hasExited) expect(result.code).toBe(1);
   else expectSuccess(result);
   instance.isCleanlyStopped = instance.state === 'running';
