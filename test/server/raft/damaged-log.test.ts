@@ -38,11 +38,16 @@ function flipInTheMiddle({ disk }: SimulatedNode): void {
   disk.writeFileAtomically(LOG, bytes);
 }
 
+function removeWithEpochs({ disk }: SimulatedNode): void {
+  for (const path of [LOG, join(DIRECTORY, 'leader-epoch-checkpoint')]) disk.remove(path);
+}
+
 const valuesOf = (node: SimulatedNode): string[] => [...node.listener.values.values()];
 
 describe.each([
   ['whose end was cut off', cutEnd],
   ['with a flipped bit in the middle', flipInTheMiddle],
+  ['that is gone with its leader epochs', removeWithEpochs],
 ])('a voter’s log %s', (_what, damage) => {
   test('is repaired from the leader, and the voter may vote for that leader', () => {
     for (const seed of seedsOf(1, 10)) {
@@ -57,10 +62,14 @@ describe.each([
     }
   });
 
-  test('lets no node become leader that lacks acknowledged records', () => {
+  test.each([0, 1])('lets no node become leader that lacks acknowledged records, after %i restarts', (restarts) => {
     for (const seed of seedsOf(1, 10)) {
       const { quorum, leader, follower, absent } = stoppedQuorum(seed);
       damage(follower);
+      for (let i = 0; i < restarts; i++) {
+        quorum.start(follower.id);
+        quorum.kill(follower.id);
+      }
       quorum.start(follower.id);
       quorum.start(absent.id);
       quorum.clock.runFor(20_000);

@@ -99,9 +99,11 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
   // If corruption has truncated the local log, compare with its former end, which this node may have acknowledged.
   const localEnd = core.log.endBeforeLoss ?? core.log.end;
   const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;
+  // The epoch of that former end may be lost, too, so a later epoch does not make up for a shorter log.
+  const isLongEnough = lastOffset >= (core.log.endBeforeLoss?.offset ?? 0);
   // Another node with this node's id is a configuration error and must not win the election.
   const isOther = replicaId !== core.localKey.id;
-  const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate, preVote);
+  const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate && isLongEnough, preVote);
   if (isGranted && !preVote && core.state.votedKey === undefined) core.vote(candidate);
   // Two nodes that pre-vote at the same time would both become candidates, and split the vote. The higher id backs off.
   if (isGranted && preVote && core.state.name === 'Prospective' && replicaId < core.localKey.id) endPreVote(core);
