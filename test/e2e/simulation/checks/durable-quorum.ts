@@ -14,6 +14,9 @@ export function durableEnd(files: ReadonlyMap<string, Buffer>): number {
     if (!name.endsWith('.log')) continue;
     for (let at = 0; at + batch.BATCH_HEADER_SIZE <= bytes.length; at += batch.batchSizeBytes(bytes, at)) {
       if (batch.batchSizeBytes(bytes, at) < batch.BATCH_HEADER_SIZE) break;
+      const isWhole = at + batch.batchSizeBytes(bytes, at) <= bytes.length;
+      // A flipped bit stays in a segment that a snapshot has replaced, and may give its batch any last offset.
+      if (isWhole && !batch.hasValidCrc(bytes, at)) continue;
       end = Math.max(end, batch.lastOffset(bytes, at) + 1);
     }
   }
