@@ -84,3 +84,27 @@ describe.each([
     }
   });
 });
+
+test('two voters elect a leader after one of them has lost a log that ended with uncommitted records', () => {
+  for (const seed of seedsOf(1, 5)) {
+    const quorum = new Quorum({ seed, voters: 2 });
+    quorum.startAll();
+    const leader = quorum.awaitLeader();
+    quorum.append('a');
+    quorum.clock.runFor(1000);
+    const follower = quorum.liveNodes.find((node) => node !== leader);
+    if (follower === undefined) throw new Error('one follower');
+    quorum.kill(follower.id);
+    for (let i = 0; i < 9; i++) {
+      quorum.append(`uncommitted ${i}`);
+      quorum.clock.runFor(30);
+    }
+    quorum.kill(leader.id);
+    removeWithEpochs(leader);
+    quorum.startAll();
+    expect(quorum.awaitLeader().id).toBe(follower.id);
+    quorum.clock.runFor(2000);
+    expect([leader, follower].map(valuesOf)).toEqual([['a'], ['a']]);
+    expect(quorum.fatal).toEqual([]);
+  }
+});

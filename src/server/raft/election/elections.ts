@@ -97,10 +97,12 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
   }
   const candidate = replicaKey(replicaId, partition.replicaDirectoryId);
   // If corruption has truncated the local log, compare with its former end, which this node may have acknowledged.
-  const localEnd = core.log.endBeforeLoss ?? core.log.end;
+  const { endBeforeLoss } = core.log;
+  const localEnd = endBeforeLoss ?? core.log.end;
   const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;
   // The epoch of that former end may be lost, too, so a later epoch does not make up for a shorter log.
-  const isLongEnough = lastOffset >= (core.log.endBeforeLoss?.offset ?? 0);
+  // A quorum of two commits only what both voters have, and has no third voter to wait for.
+  const isLongEnough = lastOffset >= (endBeforeLoss?.offset ?? 0) || core.controlState.voters.size === 2;
   // Another node with this node's id is a configuration error and must not win the election.
   const isOther = replicaId !== core.localKey.id;
   const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate && isLongEnough, preVote);
