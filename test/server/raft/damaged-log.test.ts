@@ -42,12 +42,18 @@ function removeWithEpochs({ disk }: SimulatedNode): void {
   for (const path of [LOG, join(DIRECTORY, 'leader-epoch-checkpoint')]) disk.remove(path);
 }
 
+/** The node then knows no voters either. */
+function removeAllFiles({ disk }: SimulatedNode): void {
+  for (const name of disk.list(DIRECTORY)) disk.remove(join(DIRECTORY, name));
+}
+
 const valuesOf = (node: SimulatedNode): string[] => [...node.listener.values.values()];
 
 describe.each([
   ['whose end was cut off', cutEnd],
   ['with a flipped bit in the middle', flipInTheMiddle],
   ['that is gone with its leader epochs', removeWithEpochs],
+  ['that is gone with its snapshots', removeAllFiles],
 ])('a voter’s log %s', (_what, damage) => {
   test('is repaired from the leader, and the voter may vote for that leader', () => {
     for (const seed of seedsOf(1, 10)) {
@@ -106,5 +112,51 @@ test('two voters elect a leader after one of them has lost a log that ended with
     quorum.clock.runFor(2000);
     expect([leader, follower].map(valuesOf)).toEqual([['a'], ['a']]);
     expect(quorum.fatal).toEqual([]);
+  }
+});
+
+test('four voters elect no leader that lacks records which two of them have lost', () => {
+  const quorum = new Quorum({ seed: 1, voters: 4 });
+  quorum.startAll();
+  const leader = quorum.awaitLeader();
+  quorum.clock.runFor(1000);
+  const [absent, ...followers] = quorum.liveNodes.filter((node) => node !== leader);
+  if (absent === undefined) throw new Error('three followers');
+  quorum.kill(absent.id);
+  quorum.append('a');
+  quorum.clock.runFor(1000);
+  for (const { id } of quorum.liveNodes) quorum.kill(id);
+  for (const follower of followers) removeWithEpochs(follower);
+  for (const { id } of [absent, ...followers]) quorum.start(id);
+  quorum.clock.runFor(20_000);
+  expect(quorum.leader).toBeUndefined();
+  quorum.start(leader.id);
+  expect(quorum.awaitLeader().id).toBe(leader.id);
+  quorum.clock.runFor(2000);
+  expect([absent, ...followers].map(valuesOf)).toEqual([['a'], ['a'], ['a']]);
+});
+
+test('among intact logs, a later epoch wins against a longer log', () => {
+  for (const seed of seedsOf(1, 5)) {
+    const quorum = new Quorum({ seed, voters: 3 });
+    quorum.startAll();
+    const former = quorum.awaitLeader();
+    quorum.clock.runFor(1000);
+    const others = quorum.liveNodes.filter((node) => node !== former);
+    for (const { id } of others) quorum.kill(id);
+    for (let i = 0; i < 9; i++) {
+      quorum.append(`uncommitted ${i}`);
+      quorum.clock.runFor(30);
+    }
+    quorum.kill(former.id);
+    for (const { id } of others) quorum.start(id);
+    const later = quorum.awaitLeader();
+    quorum.append('a');
+    quorum.clock.runFor(1000);
+    for (const { id } of others) quorum.kill(id);
+    for (const { id } of [former, later]) quorum.start(id);
+    expect(quorum.awaitLeader().id).toBe(later.id);
+    quorum.clock.runFor(2000);
+    expect([former, later].map(valuesOf)).toEqual([['a'], ['a']]);
   }
 });
