@@ -173,6 +173,23 @@ describe('replication', () => {
     },
   );
 
+  test('an EndTxn retry before KIP-890 keeps the time of the completed transaction', () => {
+    const harness = new Harness();
+    harness.add(0);
+    harness.end(0, true, 0);
+    harness.answerMarkers();
+    const completed = harness.coordinator.describe('id');
+    harness.clock.advance(100);
+    expect([harness.end(0, true, 0), harness.coordinator.describe('id')]).toEqual([['1:0'], completed]);
+  });
+
+  test('an EndTxn retry with KIP-890 needs no write', () => {
+    const harness = prepared();
+    harness.answerMarkers();
+    harness.unreplicated = [];
+    expect([harness.end(0), harness.unreplicated]).toEqual([['1:1'], []]);
+  });
+
   test('a rejected last record is written later', () => {
     const harness = prepared();
     harness.rejectsRecords = true;
