@@ -1,5 +1,5 @@
 /** Goal: a start recognizes deleted segments that are back, and never takes live records for them. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { DEFAULT_LOG_CONFIG } from '../../../src/common/configs/topic-configs.ts';
 import { BatchBuilder } from '../../../src/common/records/batch-builder.ts';
 import { buildEndTransactionMarker } from '../../../src/common/records/control-record.ts';
@@ -12,6 +12,7 @@ import {
   TRANSACTIONAL_FLAG,
   writeBatchHeader,
 } from '../../../src/common/records/record-batch.ts';
+import { LogSegment } from '../../../src/server/log/segments/log-segment.ts';
 import { contentsOf } from './harness.ts';
 import { Broker, COMPACT, pathOf } from './simulated-broker.ts';
 
@@ -298,6 +299,18 @@ describe('a refreshed backup', () => {
   });
 });
 
+test('a clean start does not search a whole segment for an overlap', () => {
+  const broker = new Broker({ indexIntervalBytes: 1 });
+  broker.add('a=1 b=2 c=3');
+  broker.log.roll();
+  broker.add('d=4');
+  broker.manager.close(1);
+  const scan = vi.spyOn(LogSegment.prototype, 'scan');
+  broker.start();
+  const scanned = scan.mock.contexts.filter((_, i) => scan.mock.calls[i]?.[0] === 0);
+  expect(scanned).not.toContainEqual(expect.objectContaining({ baseOffset: 0 }));
+});
+
 test('a damaged record count at the end of a segment costs no later segment', () => {
   const broker = new Broker();
   for (const records of ['a=1', 'b=2', 'c=3']) {
@@ -424,6 +437,22 @@ describe('truncated records that are back', () => {
     broker.disk.writeFileAtomically(pathOf(0), untruncated);
     broker.start();
     expect(contentsOf(broker.log)).toEqual(['0:1', ...offsets.map((offset) => `${offset}:new`)]);
+  });
+
+  test('with a gap give way to several segments of their own leader epoch, if the last is the active one', () => {
+    const broker = new Broker(COMPACT);
+    broker.add('a=1');
+    for (const offset of [1, 5]) copyBatch(broker, offset, 0, 'old');
+    const untruncated = Buffer.from(broker.disk.readFile(pathOf(0)));
+    broker.log.truncateTo(1);
+    for (const offset of [1, 2]) {
+      broker.log.roll();
+      copyBatch(broker, offset, 0, 'new');
+    }
+    broker.kill();
+    broker.disk.writeFileAtomically(pathOf(0), untruncated);
+    broker.start();
+    expect(contentsOf(broker.log)).toEqual(['0:1', '1:new', '2:new']);
   });
 
   test('leave no missing range in a deleted segment, if their batch reaches into the next one', () => {
