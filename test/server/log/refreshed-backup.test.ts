@@ -593,7 +593,7 @@ test('a gap that ends at the offset of the cleaner moves nothing aside', () => {
 });
 
 describe('a merged segment without indexes, whose last batch is newer than the backup', () => {
-  function restore(records: string, epoch: number, hasEmptySegment = false): Broker {
+  function restore(records: string, epoch: number, { hasEmptySegment = false, hasEpochs = true } = {}): Broker {
     const broker = new Broker(COMPACT);
     for (const old of ['a=1', 'a=2', 'a=3']) {
       broker.add(old);
@@ -607,6 +607,7 @@ describe('a merged segment without indexes, whose last batch is newer than the b
     broker.manager.close(1);
     refresh();
     broker.disk.remove(pathOf(0, '.timeindex'));
+    if (!hasEpochs) broker.disk.remove('/data/t-0/leader-epoch-checkpoint');
     if (hasEmptySegment)
       for (const suffix of ['.log', '.timeindex']) broker.disk.writeFileAtomically(pathOf(1, suffix), '');
     broker.start();
@@ -639,10 +640,15 @@ describe('a merged segment without indexes, whose last batch is newer than the b
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
   });
 
+  test('replaces the old segments if the batch before the gap confirms its offset, and the leader epochs are gone', () => {
+    const { log } = restore('b=1 a=4 a=5', 0, { hasEpochs: false });
+    expect([contentsOf(log), log.corruptions]).toEqual([['3:1', '5:5'], []]);
+  });
+
   test.each([false, true])(
     'is damaged, but stays whole, if nothing confirms its offset (before an empty segment: %s)',
     (hasEmptySegment) => {
-      const broker = restore('a=4', 0, hasEmptySegment);
+      const broker = restore('a=4', 0, { hasEmptySegment });
       for (let starts = 0; starts < 2; starts++) {
         expect(() => contentsOf(broker.log)).toThrow('The record at offset 0 is damaged');
         expect(broker.disk.readFile(pathOf(0)).readBigInt64BE()).toBe(3n);

@@ -40,7 +40,7 @@ export function findMergedSegments(
     const hidesNoRecords = covered.every((other) => other.sizeBytes === 0 && other.nextSegment !== undefined);
     const isInEpoch = epochs.epochForOffset(last.lastOffset) === last.leaderEpoch;
     // A truncation that was undone leaves the same gap. But it removes the batch's epoch, or leaves no segment after the batch.
-    const mayBeMerged = isInEpoch && covered.at(-1)?.nextSegment !== undefined;
+    const mayBeMerged = (isInEpoch || epochs.earliest === undefined) && covered.at(-1)?.nextSegment !== undefined;
     const fitsNoEarlier =
       last.leaderEpoch > (epochs.epochForOffset(nextOffset - 1) ?? Infinity) ||
       (last.expectedOffset ?? 0) >= nextOffset;
