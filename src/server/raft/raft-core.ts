@@ -350,6 +350,7 @@ export class RaftCore {
     const { highWatermark } = state.progress;
     if (highWatermark === undefined) return;
     state.highWatermark = highWatermark;
+    this.log.leaderHighWatermark = highWatermark;
     this.log.updateHighWatermark(highWatermark);
     this.onHighWatermark(state);
     this.fetchPurgatory.completeAll();

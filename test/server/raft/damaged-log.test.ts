@@ -5,13 +5,14 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { seedsOf } from '../../support/seeds.ts';
-import { DIRECTORY, Quorum, type SimulatedNode } from './harness.ts';
+import { CLUSTER_ID, DIRECTORY, Quorum, type SimulatedNode } from './harness.ts';
+import { deliverOverWire } from './wire.ts';
 
 const LOG = join(DIRECTORY, '00000000000000000000.log');
 
 /** Returns three stopped voters. Only the leader and one follower have the committed record 'a'. */
-function stoppedQuorum(seed: number) {
-  const quorum = new Quorum({ seed, voters: 3 });
+function stoppedQuorum(seed: number, config = {}) {
+  const quorum = new Quorum({ seed, voters: 3, config });
   quorum.startAll();
   const leader = quorum.awaitLeader();
   quorum.append('before');
@@ -45,6 +46,13 @@ function removeWithEpochs({ disk }: SimulatedNode): void {
 /** The node then knows no voters either. */
 function removeAllFiles({ disk }: SimulatedNode): void {
   for (const name of disk.list(DIRECTORY)) disk.remove(join(DIRECTORY, name));
+}
+
+function appendUncommitted(quorum: Quorum): void {
+  for (let i = 0; i < 9; i++) {
+    quorum.append(`uncommitted ${i}`);
+    quorum.clock.runFor(30);
+  }
 }
 
 const valuesOf = (node: SimulatedNode): string[] => [...node.listener.values.values()];
@@ -91,9 +99,9 @@ describe.each([
   });
 });
 
-test('two voters elect a leader after one of them has lost a log that ended with uncommitted records', () => {
+test('two static voters elect a leader after one of them has lost a log that ended with uncommitted records', () => {
   for (const seed of seedsOf(1, 5)) {
-    const quorum = new Quorum({ seed, voters: 2 });
+    const quorum = new Quorum({ seed, voters: 2, kraftVersion: 0 });
     quorum.startAll();
     const leader = quorum.awaitLeader();
     quorum.append('a');
@@ -101,10 +109,7 @@ test('two voters elect a leader after one of them has lost a log that ended with
     const follower = quorum.liveNodes.find((node) => node !== leader);
     if (follower === undefined) throw new Error('one follower');
     quorum.kill(follower.id);
-    for (let i = 0; i < 9; i++) {
-      quorum.append(`uncommitted ${i}`);
-      quorum.clock.runFor(30);
-    }
+    appendUncommitted(quorum);
     quorum.kill(leader.id);
     removeWithEpochs(leader);
     quorum.startAll();
@@ -144,10 +149,7 @@ test('among intact logs, a later epoch wins against a longer log', () => {
     quorum.clock.runFor(1000);
     const others = quorum.liveNodes.filter((node) => node !== former);
     for (const { id } of others) quorum.kill(id);
-    for (let i = 0; i < 9; i++) {
-      quorum.append(`uncommitted ${i}`);
-      quorum.clock.runFor(30);
-    }
+    appendUncommitted(quorum);
     quorum.kill(former.id);
     for (const { id } of others) quorum.start(id);
     const later = quorum.awaitLeader();
@@ -159,4 +161,106 @@ test('among intact logs, a later epoch wins against a longer log', () => {
     quorum.clock.runFor(2000);
     expect([former, later].map(valuesOf)).toEqual([['a'], ['a']]);
   }
+});
+
+test('a voter that has fetched only a part of its lost records again elects no leader that lacks the rest', () => {
+  const { quorum, leader, follower, absent } = stoppedQuorum(1, { fetchMaxBytes: 1 });
+  removeWithEpochs(follower);
+  for (const { id } of [leader, follower]) quorum.start(id);
+  expect(quorum.clock.runUntil(() => (follower.raft?.logEnd.offset ?? 0) > 0, 20_000)).toBe(true);
+  quorum.kill(leader.id);
+  quorum.network.setDown(leader.id);
+  quorum.start(absent.id);
+  quorum.clock.runFor(20_000);
+  expect(quorum.leader).toBeUndefined();
+  quorum.start(leader.id);
+  quorum.awaitLeader();
+  quorum.clock.runFor(2000);
+  expect(valuesOf(absent)).toEqual(['before', 'a']);
+});
+
+test('a voter whose lost records were uncommitted votes again when it has caught up with a leader', () => {
+  const quorum = new Quorum({ seed: 1, voters: 3 });
+  quorum.startAll();
+  const former = quorum.awaitLeader();
+  quorum.append('a');
+  quorum.clock.runFor(1000);
+  const others = quorum.liveNodes.filter((node) => node !== former);
+  for (const { id } of others) quorum.kill(id);
+  appendUncommitted(quorum);
+  quorum.kill(former.id);
+  removeWithEpochs(former);
+  quorum.startAll();
+  const later = quorum.awaitLeader();
+  quorum.clock.runFor(2000);
+  quorum.kill(later.id);
+  quorum.awaitLeader();
+  quorum.clock.runFor(2000);
+  expect(quorum.liveNodes.map(valuesOf)).toEqual([['a'], ['a']]);
+});
+
+test('a voter that has lost the record of a third voter does not vote as one of two', () => {
+  const quorum = new Quorum({ seed: 1, voters: 2 });
+  quorum.startAll();
+  const leader = quorum.awaitLeader();
+  const follower = quorum.node(3 - leader.id);
+  const { directoryId } = quorum.addNode(3, true);
+  quorum.start(3);
+  quorum.clock.runFor(2000);
+  if (leader.raft === undefined) throw new Error('the leader runs');
+  const request = { voterId: 3, voterDirectoryId: directoryId, listeners: [quorum.endpointOf(3)] };
+  const responses: unknown[] = [];
+  deliverOverWire(leader.raft, 'AddRaftVoter', { clusterId: CLUSTER_ID, timeoutMs: 1000, ...request }, (response) =>
+    responses.push(response),
+  );
+  quorum.clock.runFor(2000);
+  expect(responses).toMatchObject([{ errorCode: 0 }]);
+  quorum.kill(3);
+  quorum.append('a');
+  quorum.clock.runFor(1000);
+  for (const { id } of [leader, follower]) quorum.kill(id);
+  removeWithEpochs(follower);
+  for (const id of [follower.id, 3]) quorum.start(id);
+  quorum.clock.runFor(20_000);
+  expect(quorum.leader).toBeUndefined();
+});
+
+test('a voter that becomes leader no longer waits for its lost, uncommitted records', () => {
+  const quorum = new Quorum({ seed: 1, voters: 3 });
+  quorum.startAll();
+  const leader = quorum.awaitLeader();
+  quorum.clock.runFor(1000);
+  for (const { id } of quorum.liveNodes) if (id !== leader.id) quorum.kill(id);
+  quorum.append('kept');
+  quorum.clock.runFor(30);
+  const kept = Buffer.from(leader.disk.readFile(LOG));
+  appendUncommitted(quorum);
+  quorum.kill(leader.id);
+  const lostEndOffset = leader.recoveryPoint;
+  leader.disk.writeFileAtomically(LOG, kept);
+  quorum.startAll();
+  expect(quorum.awaitLeader().id).toBe(leader.id);
+  quorum.clock.runFor(2000);
+  expect(leader.raft?.recoveryPoint).toBeLessThan(lostEndOffset);
+});
+
+test('two dynamic voters elect a leader when the recovery point of a lost, uncommitted tail is removed', () => {
+  const quorum = new Quorum({ seed: 1, voters: 2 });
+  quorum.startAll();
+  const leader = quorum.awaitLeader();
+  quorum.append('a');
+  quorum.clock.runFor(1000);
+  quorum.kill(3 - leader.id);
+  appendUncommitted(quorum);
+  quorum.kill(leader.id);
+  removeWithEpochs(leader);
+  quorum.startAll();
+  quorum.clock.runFor(10_000);
+  expect(quorum.leader).toBeUndefined();
+  quorum.kill(leader.id);
+  leader.recoveryPoint = 0;
+  quorum.start(leader.id);
+  quorum.awaitLeader();
+  quorum.clock.runFor(2000);
+  expect(quorum.liveNodes.map(valuesOf)).toEqual([['a'], ['a']]);
 });

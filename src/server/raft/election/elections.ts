@@ -101,8 +101,9 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
   const localEnd = endBeforeLoss ?? core.log.end;
   const isUpToDate = compareOffsetAndEpoch({ offset: lastOffset, epoch: lastOffsetEpoch }, localEnd) >= 0;
   // The epoch of that former end may be lost, too, so a later epoch does not make up for a shorter log.
-  // A quorum of two commits only what both voters have, and has no third voter to wait for.
-  const isLongEnough = lastOffset >= (endBeforeLoss?.offset ?? 0) || core.controlState.voters.size === 2;
+  // Two voters commit only what both have. A dynamic quorum may have more, because their record may be among the lost ones.
+  const isStaticPair = core.controlState.voters.size === 2 && !core.controlState.isReconfigurable;
+  const isLongEnough = lastOffset >= (endBeforeLoss?.offset ?? 0) || isStaticPair;
   // Another node with this node's id is a configuration error and must not win the election.
   const isOther = replicaId !== core.localKey.id;
   const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate && isLongEnough, preVote);

@@ -296,6 +296,7 @@ export function handleFetchResponse(core: RaftCore, source: RaftDestination, res
     state.download = core.log.snapshots.has(id) ? undefined : { id, chunks: [], sizeBytes: 0 };
   } else {
     if (!appendFromLeader(core, partition.records)) return false;
+    if (highWatermark >= 0) core.log.leaderHighWatermark = highWatermark;
     updateFollowerHighWatermark(core, state, highWatermark);
   }
   resetFetchTimeout(core, state);

@@ -48,6 +48,8 @@ export class MetadataLog {
   readonly #corruptionRegistry: CorruptionRegistry;
   #loss: MetadataLoss | undefined;
   #endBeforeLoss: OffsetAndEpoch | undefined;
+  /** The high watermark of the latest leader since this log was opened. Lost records after it were not committed. */
+  leaderHighWatermark = Infinity;
   /** The active segment, with its mtime at the last append or check. */
   #lastFileStat: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
   /** The monotonic time in ms of the last write by another process. */
@@ -138,8 +140,11 @@ export class MetadataLog {
 
   /** The end of this node's log before it was corrupted; undefined when the node has all its records (again). */
   get endBeforeLoss(): OffsetAndEpoch | undefined {
-    if (this.#endBeforeLoss !== undefined && compareOffsetAndEpoch(this.end, this.#endBeforeLoss) >= 0)
-      this.#endBeforeLoss = undefined;
+    const lost = this.#endBeforeLoss;
+    if (lost === undefined) return undefined;
+    // A later epoch alone proves nothing, because the epoch of the lost end may be lost, too.
+    const hasCommitted = this.endOffset >= Math.min(lost.offset, this.leaderHighWatermark);
+    if (hasCommitted && compareOffsetAndEpoch(this.end, lost) >= 0) this.#endBeforeLoss = undefined;
     return this.#endBeforeLoss;
   }
 
