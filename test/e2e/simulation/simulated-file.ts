@@ -67,7 +67,8 @@ export class SimulatedFile {
     const end = position + chunk.length;
     if (end > this.content.length) {
       const larger = Buffer.alloc(Math.max(end, this.content.length * 2));
-      this.bytes().copy(larger);
+      // Node 26.15 can abort in Buffer.copy: "Lazy deopt after a fast API call with return value is unsupported".
+      larger.set(this.bytes());
       this.content = larger;
     }
     this.content.set(chunk, position);
