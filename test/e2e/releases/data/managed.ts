@@ -128,7 +128,7 @@ export const MANAGED_KINDS = [
     async write(machine) {
       const isSecured = machine.isAtLeast('0.2.0');
       const security = isSecured ? '--user admin:secret --tls' : '';
-      const kept = machine.isAtLeast('0.3.0') ? '--containers-port 0' : '';
+      const kept = machine.isAtLeast('0.3.0') ? `--containers-port ${await freePort()}` : '';
       const started = await machine.json<Started>(
         `${START_CLUSTER} --port ${await freePort()} ${security} ${kept} ${KEEP_OFFSETS}`,
       );

@@ -24,7 +24,8 @@ test.skipIf(IS_WINDOWS).for(CASES)('$line exits with $code after $signal', async
   writeFileSync(user.path('compose.yaml'), JSON.stringify({ services: { kafka } }));
   const words = line.split(' ');
   for (const name of words.filter((word) => word.length === 1)) {
-    await user.spawn(['start', name, '--port', '0', ...(name === 'c' ? ['--create'] : ['--brokers', '1'])]);
+    const port = String(await freePort());
+    await user.spawn(['start', name, '--port', port, ...(name === 'c' ? ['--create'] : ['--brokers', '1'])]);
     await user.run('stop', name);
   }
   // The node signals its launcher, and does not become ready by itself.
