@@ -182,7 +182,7 @@ export class Calculations {
   /** bash expands the text as if it were in double quotes. */
   #partsOf({ originalText = '' }: ArithmeticExpression): Part[] {
     const [parsed] = nodesIn(
-      this.rewrite({ statements: this.#template(disguiseArithmetic(`__ottla_text="${originalText}"`, true)) }),
+      this.rewrite({ statements: this.#template(disguiseArithmetic(`__ottla_text="${originalText}"`)) }),
     ).filter((node) => node.type === 'Assignment');
     return unquoted(parsed?.value ?? word());
   }

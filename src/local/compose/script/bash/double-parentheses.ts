@@ -1,13 +1,14 @@
 /**
  * Inside `((…))`, the parser of just-bash takes `<<` for a here-document, splits `<=`, and pairs parentheses wrongly. So these are
- * disguised while the text is parsed. They are restored everywhere, because the text may have been in quotes.
+ * disguised while the text is parsed, and restored in the tree.
  */
+import { BEFORE_COMMAND, mapTokens, type Spelling } from './tokens.ts';
 
 const SIGNS = '()<>&|!$. "#\',`{}';
 /** Unicode reserves the characters from here on for a program's internal use. */
 const FIRST_DISGUISE = 0xfdd0;
 /** After `$`, or where a command begins. */
-const START = /\((?=\()(?<=(?:(?<!\\)\$|(?:^|[;&|({!)]|\b(?:if|then|else|elif|for|while|until|do))[ \t]*)\()/gm;
+const START = new RegExp(String.raw`\((?=\()(?<=(?:\$|${BEFORE_COMMAND})\()`, 'g');
 const MAX_LENGTH = 1000;
 
 export const disguiseSign = (sign: string): string => String.fromCharCode(FIRST_DISGUISE + SIGNS.indexOf(sign));
@@ -32,11 +33,20 @@ function endOf(script: string, start: number): number | undefined {
   return undefined;
 }
 
-/** @param isExpression true for the text of an expression, in which only `$((` begins another */
-export function disguiseArithmetic(script: string, isExpression = false): string {
+/** Blanks the parentheses that cannot begin an expression. In `"(($(date)))"`, a disguise would hide the substitution. */
+const withoutPlainParentheses: Spelling = (token, { isCode }) => {
+  if (token.startsWith('`')) return `\`${syntaxOf(token.slice(1, -1))}\``;
+  return token === '$(' || (token === '(' && isCode) ? token : token.replaceAll('(', '_');
+};
+
+const syntaxOf = (script: string): string =>
+  (script.includes('((') && mapTokens(script, withoutPlainParentheses, { spellDocument: withoutPlainParentheses })) ||
+  script;
+
+export function disguiseArithmetic(script: string): string {
   let [result, done] = ['', 0];
-  for (const { index } of script.matchAll(START)) {
-    const end = index < done || (isExpression && script[index - 1] !== '$') ? undefined : endOf(script, index + 2);
+  for (const { index } of syntaxOf(script).matchAll(START)) {
+    const end = index < done ? undefined : endOf(script, index + 2);
     if (end === undefined || isCounting(script.slice(index + 2, end))) continue;
     const inside = script.slice(index + 2, end).replaceAll(/[()<>&|!. "]|\$(?=[(!. "])/g, disguiseSign);
     result += script.slice(done, index + 2) + inside;
