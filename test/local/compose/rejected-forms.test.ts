@@ -99,3 +99,11 @@ test('an init script calculates in 64 bits', async () => {
   const command = ['bash', '-c', 'kafka-topics --create --topic a --config retention.bytes=$((4<<30))'];
   expect(JSON.stringify((await initScript({ command })).topics)).toContain('4294967296');
 });
+
+test.each(["$'b'", '*($(echo b))', '[\\\\]'])(
+  'a here-document whose end ottla misses does not lose %s',
+  async (text) => {
+    const script = `cat >/tmp/a <<E@1\n${text}\nE@1\nx=$(cat /tmp/a); ${DELETE}`;
+    expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(messageOf('syntax')) });
+  },
+);

@@ -4,7 +4,7 @@
  */
 import { BEFORE_COMMAND, mapTokens, type Spelling } from './tokens.ts';
 
-const SIGNS = '()<>&|!$. "#\',`{}';
+const SIGNS = '()<>&|!$. "#\',`{}[';
 /** Unicode reserves the characters from here on for a program's internal use. */
 const FIRST_DISGUISE = 0xfdd0;
 /** After `$`, or where a command begins. */
@@ -59,7 +59,7 @@ export function restoreArithmetic<T extends object>(tree: T): T {
   const fields = tree as Record<string, unknown>;
   for (const [key, value] of Object.entries(fields)) {
     if (typeof value === 'string')
-      fields[key] = value.replaceAll(/[\ufdd0-\ufde0]/g, (sign) => SIGNS.charAt(sign.charCodeAt(0) - FIRST_DISGUISE));
+      fields[key] = value.replaceAll(/[\ufdd0-\ufde1]/g, (sign) => SIGNS.charAt(sign.charCodeAt(0) - FIRST_DISGUISE));
     else if (typeof value === 'object' && value !== null) restoreArithmetic(value);
   }
   return tree;

@@ -1,6 +1,6 @@
 /**
  * Inside `$(…)`, the parser of just-bash takes the `#` of `$#` or `1#2` for a comment, and the parentheses in a real comment for
- * syntax. It does the same with the quoted commas in `{"a,b",c}`, and with `$'` and `*(` in a here-document. None of that is sure
+ * syntax. It does the same with the quoted commas in `{"a,b",c}`, and with `$'`, `*(` and `[` in a here-document. None of that is sure
  * to give an error, so each script is disguised. The parser ends `$'…'` at `\'`, so a script that it cannot parse gets a second
  * try in another spelling.
  */
@@ -14,7 +14,7 @@ const withoutSigns: Spelling = (token, { isInside }) => {
 };
 
 const disguiseDocument: Spelling = (token, place) =>
-  place.isOutermost && /^[(']$/.test(token) ? disguiseSign(token) : withoutSigns(token, place);
+  place.isOutermost && /^[([']$/.test(token) ? disguiseSign(token) : withoutSigns(token, place);
 
 const disguiseCode: Spelling = (token, place) => {
   if (token === '$#') return `\${#}`;

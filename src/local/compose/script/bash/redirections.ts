@@ -22,11 +22,19 @@ function asHereText(part: Part): Part {
   return parts ? { ...part, operation: { ...part.operation, word: word(...parts) } } : part;
 }
 
+/** just-bash parses a here-document like a word. quotes.ts hides its quotes and patterns, unless it misses the document's end. */
+function asHerePart(part: Part): Part | Part[] {
+  if (part.type === 'Escaped' && part.value !== '\\') return literal(`\\${part.value}`).parts;
+  if (part.type === 'SingleQuoted') return outputOf(rejection('syntax', `$'${part.value}'`));
+  if (part.type === 'Glob' && /[$`\\]/.test(part.pattern)) return outputOf(rejection('syntax', part.pattern));
+  return asHereText(part);
+}
+
 export function repairRedirections(node: Node, functions: ReadonlySet<string>): Node {
   if (!('redirections' in node) || node.redirections.length === 0) return node;
   const redirections = node.redirections.map(({ target, ...rest }) => ({
     ...rest,
-    target: target.type === 'Word' ? target : { ...target, content: word(...target.content.parts.map(asHereText)) },
+    target: target.type === 'Word' ? target : { ...target, content: word(...target.content.parts.flatMap(asHerePart)) },
   }));
   const own = { ...node, redirections };
   const name = nameOf(node) ?? ':';
