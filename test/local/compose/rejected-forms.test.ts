@@ -100,10 +100,14 @@ test('an init script calculates in 64 bits', async () => {
   expect(JSON.stringify((await initScript({ command })).topics)).toContain('4294967296');
 });
 
-test.each(["$'b'", '*($(echo b))', '[\\\\]'])(
+test.each(["$'b'", '*($(echo b))', '*("b")', '*(`echo b`)', `*(\${#x})`, '[\\$]', '[\\\\]'])(
   'a here-document whose end ottla misses does not lose %s',
   async (text) => {
     const script = `cat >/tmp/a <<E@1\n${text}\nE@1\nx=$(cat /tmp/a); ${DELETE}`;
     expect(await execScript(script)).toMatchObject({ calls: [], error: expect.stringContaining(messageOf('syntax')) });
   },
 );
+
+test('the end of a here-document is found in a script with CRLF', async () => {
+  expect((await execScript("cat <<END\r\n'^a$' 'b'\r\nEND\r\n")).stdout.trim()).toBe("'^a$' 'b'");
+});

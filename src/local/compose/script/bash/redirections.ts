@@ -6,6 +6,9 @@ import { literal, type Node, nameOf, nodesIn, outputOf, type Part, statement, wo
 const OTHER_BUILTIN =
   /^(?:echo|printf|read|mapfile|readarray|eval|source|\.|exec|cd|pushd|pwd|builtin|wait|trap|kill)$/;
 
+/** In a pattern, just-bash expands only plain variables, and removes the quotes in `*(…)`. */
+const MISREAD_PATTERN = /\\[\\$\n]|`|\$\(|\$\{(?!\w+\})|^.\(.*['"]/s;
+
 const assigns = (node: Node): boolean =>
   node.type === 'ParameterExpansion'
     ? node.operation?.type === 'AssignDefault'
@@ -26,7 +29,7 @@ function asHereText(part: Part): Part {
 function asHerePart(part: Part): Part | Part[] {
   if (part.type === 'Escaped' && part.value !== '\\') return literal(`\\${part.value}`).parts;
   if (part.type === 'SingleQuoted') return outputOf(rejection('syntax', `$'${part.value}'`));
-  if (part.type === 'Glob' && /[$`\\]/.test(part.pattern)) return outputOf(rejection('syntax', part.pattern));
+  if (part.type === 'Glob' && MISREAD_PATTERN.test(part.pattern)) return outputOf(rejection('syntax', part.pattern));
   return asHereText(part);
 }
 

@@ -50,8 +50,8 @@ export const REJECTED_FORMS = {
   ],
   exec: ['a pipe after an `exec < FILE` that is inside a block, a function or `eval`', 'write `{ …; } < FILE`'],
   syntax: [
-    'a quote in a here-document inside `$(…)`, or other nesting that its parser misreads',
-    'move the inner commands into a function',
+    'nested quotes and `$(…)` that its parser misreads, or some signs in a here-document with an unusual or missing end',
+    'move the inner commands into a function, or end the here-document with a line `EOF`',
   ],
   limit: ['a script beyond its limits', OUTSIDE],
 } as const satisfies Record<string, readonly [form: string, alternative: string]>;

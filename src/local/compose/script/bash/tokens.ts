@@ -6,10 +6,12 @@ export const QUOTED = String.raw`\\.|'[^']*'|"(?:[^"\\$\x60]|\\.|\$\w)*"`;
 
 const BOTH = String.raw`\\.|\$[#$({]|\x60(?:\\.|[^\x60\\])*\x60|"`;
 const BRACES = String.raw`\{(?:[^\s'"\\\x60()]|(?<=\$)\([^()]*\)|${QUOTED})*\}`;
-const KEYWORD = String.raw`(?:case|esac)(?<=${BEFORE_COMMAND}....)(?![^\s;&|()<>])`;
+const KEYWORD = String.raw`(?:case(?=[ \t]+\S[^\n;]*\sin\s)|esac)(?<=${BEFORE_COMMAND}....)(?![^\s;&|()<>])`;
+/** In `$[1 << n]` and subscripts, `<<` begins no here-document. */
+const SHIFT = String.raw`\[[\w \t$]*<<[\w \t$]*\]`;
 const IN_QUOTES = new RegExp(`${BOTH}|.`, 'sy');
 const IN_CODE = new RegExp(
-  String.raw`${BOTH}|${BRACES}|${KEYWORD}|\$'(?:\\.|[^'\\])*'|'[^']*'|(?<![^\s;&|(]|\\.)#[^\n]*|<<<|<<-?[ \t]*['"\\]?([\w.-]+)['"]?|.`,
+  String.raw`${BOTH}|${BRACES}|${KEYWORD}|${SHIFT}|\$'(?:\\.|[^'\\])*'|'[^']*'|(?<![^\s;&|(]|\\.)#[^\n]*|<<<|<<-?[ \t]*['"\\]?([\w.-]+)['"]?|.`,
   'sy',
 );
 /** The patterns of `case` end with a parenthesis that closes nothing. */
@@ -42,7 +44,8 @@ export function mapTokens(
   { within, spellDocument }: Options = {},
 ): string | undefined {
   const openers: string[] = [];
-  const delimiters: string[] = [];
+  /** The patterns of the lines that end the next here-documents. */
+  const endings: string[] = [];
   let result = '';
   let previous = '';
   for (let i = 0; i < script.length;) {
@@ -59,8 +62,8 @@ export function mapTokens(
     // In arithmetic, `<<` is a shift.
     const isArithmetic = openers.at(-1) === '((';
     if (token === '(' && isCode && (isArithmetic || /^\$?\($/.test(previous))) openers.push('((');
-    else if (token !== closer && (token === '(' ? isInside : CLOSERS[token])) openers.push(token);
-    if (delimiter && !isArithmetic) delimiters.push(delimiter);
+    else if (token !== closer && (token === '(' || token === 'case' ? isInside : CLOSERS[token])) openers.push(token);
+    if (delimiter && !isArithmetic) endings.push((token[2] === '-' ? '\t*' : '') + delimiter.replaceAll('.', '\\.'));
     result += spell(token, {
       isInside,
       isCode,
@@ -69,9 +72,8 @@ export function mapTokens(
     });
     // The end of a subshell ends a word, and that of a substitution does not.
     previous = closed === '(' ? ';' : token;
-    for (const end of token === '\n' && isCode ? delimiters.splice(0) : []) {
-      const text =
-        new RegExp(`^(?:.*\\n)*?\\t*${end.replaceAll('.', '\\.')}(?:\\n|$)`).exec(script.slice(i))?.[0] ?? '';
+    for (const end of token === '\n' && isCode ? endings.splice(0) : []) {
+      const text = new RegExp(`^(?:[^\\n]*\\n)*?${end}\\r?(?:\\n|$)`).exec(script.slice(i))?.[0] ?? '';
       result += (spellDocument && mapTokens(text, spellDocument, { within: '"' })) ?? text;
       i += text.length;
     }
