@@ -1,8 +1,8 @@
 /**
  * Inside `$(…)`, the parser of just-bash takes the `#` of `$#` or `1#2` for a comment, and the parentheses in a real comment for
- * syntax. It does the same with the quoted commas in `{"a,b",c}`, and with `$'`, `*(` and `[` in a here-document. None of that is sure
- * to give an error, so each script is disguised. The parser ends `$'…'` at `\'`, so a script that it cannot parse gets a second
- * try in another spelling.
+ * syntax. It does the same with the quoted commas in `{"a,b",c}`, and with `$'`, `*(` and `[` in a here-document. None of that
+ * is sure to give an error, so each script is disguised. The parser ends `$'…'` at `\'`, so a script that it cannot parse gets a
+ * second try in another spelling.
  */
 import { disguiseSign } from './double-parentheses.ts';
 import { mapTokens, QUOTED, type Spelling } from './tokens.ts';

@@ -7,6 +7,8 @@ export const MONTHS = 'January February March April May June July August Septemb
 );
 const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');
 const DAY_MS = 86_400_000;
+/** The calendar repeats after 400 years. */
+const CYCLE_MS = 146_097 * DAY_MS;
 const COMPOSITES: Readonly<Record<string, string>> = {
   F: '%Y-%m-%d',
   T: '%H:%M:%S',
@@ -41,8 +43,10 @@ const ABBREVIATIONS = {
 
 function abbreviationOf(timeMs: number, timeZone: string | undefined): string | undefined {
   if (timeZone === 'GMT') return timeZone;
+  // Intl has names from 1970 to 9999. They also fit the day before, and the same date 400 years later.
+  const namedMs = timeMs > CYCLE_MS ? CYCLE_MS + (timeMs % CYCLE_MS) : timeMs > -DAY_MS ? Math.max(timeMs, 0) : timeMs;
   for (const [locale, pattern] of Object.entries(ABBREVIATIONS)) {
-    const text = new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' }).format(timeMs);
+    const text = new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' }).format(namedMs);
     if (pattern.test(text)) return pattern.exec(text)?.[0];
   }
   return undefined;

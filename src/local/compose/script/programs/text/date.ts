@@ -126,6 +126,9 @@ export const date: Tool = (args, io) => {
   const text = /%(?![1-3]N)\W?\d*N/.test(format) ? given : given?.replace(/(:\d\d)[.,](\d{1,3})\d*/, '$1.$2');
   const timeMs = text === undefined ? io.nowMs : parseDate(text, io.nowMs, zone);
   if (!(Math.abs(timeMs) < 8e15)) reject('date', text ?? '');
-  io.print(`${formatDate(format, timeMs, zone, io.unknown)}\n`);
+  // Unlike -I and strftime, the %F of GNU's date gives a sign to a year beyond 9999.
+  const isSigned = operand !== undefined && Number(formatDate('%Y', timeMs, zone)) > 9999;
+  const signed = isSigned ? format.replaceAll(/%./g, (each) => (each === '%F' ? '+%F' : each)) : format;
+  io.print(`${formatDate(signed, timeMs, zone, io.unknown)}\n`);
   return 0;
 };
