@@ -183,6 +183,8 @@ export class LostReplicas {
         this.#unblockLeadership(partition, recovery, true);
       else if (replicas.length === 1) this.#unblockLeadership(partition, recovery, false);
       else if (!hasOtherLeader && recovery.hasResigned && this.#isLastCandidate(partition)) this.#scheduleQuery(0);
+      // One metadata update may hide that the replica left the ISR and came back. Only a new report takes it out again.
+      else if (hasOtherLeader && isr.includes(nodeId) && isMarkedLost) this.#assignOwnDirectory(partition);
       else if (!hasOtherLeader || isr.includes(nodeId)) this.#assignDirectory(partition, LOST_DIRECTORY);
     } else if (recovery.phase !== 'suspect') this.#finishRecovery(partition, recovery);
   }
@@ -205,9 +207,9 @@ export class LostReplicas {
     assignments.assign(partition.topicId, partition.partition, directoryId);
   }
 
-  // The controller's election uses the directory assignment from before the request, so it takes a second request to
-  // get elected.
-  #requestElection(partition: Partition): void {
+  // This also requests an election. The controller's election uses the directory assignment from before the request, so
+  // it takes a second request to get elected.
+  #assignOwnDirectory(partition: Partition): void {
     const { logManager } = this.#options;
     const path = logManager.directoryOf(partition.topic, partition.partition) ?? '';
     this.#assignDirectory(partition, logManager.directoryIds.get(path));
@@ -216,7 +218,7 @@ export class LostReplicas {
   #finishRecovery(partition: Partition, recovery: Recovery): void {
     const isLeaderless = partition.registration.leader < 0 && this.#isLastCandidate(partition);
     if (isLeaderless || this.#directoryOf(partition) === LOST_DIRECTORY) {
-      this.#requestElection(partition);
+      this.#assignOwnDirectory(partition);
       this.#scheduleQuery(RETRY_BACKOFF_MS);
       return;
     }
@@ -343,7 +345,7 @@ export class LostReplicas {
       if (end !== undefined && isBetter(end, best, recovery.formerEndOffset ?? 0)) best = { id, ...end };
     }
     if (best.id === nodeId) this.#unblockLeadership(partition, recovery, false);
-    else if (partition.registration.leader !== nodeId) this.#requestElection(partition);
+    else if (partition.registration.leader !== nodeId) this.#assignOwnDirectory(partition);
     else this.#transferLeadership(partition, best.id, logEnds.get(best.id)?.brokerEpoch ?? -1);
   }
 
