@@ -183,8 +183,7 @@ export class LostReplicas {
         this.#unblockLeadership(partition, recovery, true);
       else if (replicas.length === 1) this.#unblockLeadership(partition, recovery, false);
       else if (!hasOtherLeader && recovery.hasResigned && this.#isLastCandidate(partition)) this.#scheduleQuery(0);
-      // One metadata update may hide that the replica left the ISR and came back. Only a new report takes it out again.
-      else if (hasOtherLeader && isr.includes(nodeId) && isMarkedLost) this.#assignOwnDirectory(partition);
+      else if (hasOtherLeader && isr.includes(nodeId) && isMarkedLost) this.#prepareNewReport(partition);
       else if (!hasOtherLeader || isr.includes(nodeId)) this.#assignDirectory(partition, LOST_DIRECTORY);
     } else if (recovery.phase !== 'suspect') this.#finishRecovery(partition, recovery);
   }
@@ -213,6 +212,14 @@ export class LostReplicas {
     const { logManager } = this.#options;
     const path = logManager.directoryOf(partition.topic, partition.partition) ?? '';
     this.#assignDirectory(partition, logManager.directoryIds.get(path));
+  }
+
+  // One metadata update may hide that the replica left the ISR and came back. Only a new report of the loss takes it out
+  // again, and only if the broker has registered its directories. Until that report, a file must keep the loss.
+  #prepareNewReport(partition: Partition): void {
+    const { nodeId, image, logManager } = this.#options;
+    if (image.brokers.get(nodeId)?.directories.length === 0) return;
+    if (logManager.lostLogs.add(partition.log)) this.#assignOwnDirectory(partition);
   }
 
   #finishRecovery(partition: Partition, recovery: Recovery): void {

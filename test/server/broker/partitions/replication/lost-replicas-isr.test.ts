@@ -9,8 +9,9 @@ import {
 
 const OWN_DIRECTORY = 'mrOnex_rSB-0mO1X97XAag';
 
-/** Broker 2 has lost records of a partition that broker 1 leads. `apply` returns the directory that broker 2 then reports. */
-function lostReplica() {
+/** Only the metadata knows that broker 2 has lost records. `apply` returns the directory that broker 2 then reports. */
+function lostReplica({ registered = [OWN_DIRECTORY], isWritable = true } = {}) {
+  const stored = new Set();
   let reported: string | undefined;
   const registration = { leader: 1, replicas: [1, 2], isr: [1, 2], directories: [OWN_DIRECTORY, OWN_DIRECTORY] };
   const log = { logEndOffset: 48, corruptions: [] };
@@ -19,11 +20,11 @@ function lostReplica() {
     nodeId: 2,
     clock: { schedule() {} },
     logger: { warn() {} },
-    image: { metadataVersion: Number.MAX_SAFE_INTEGER },
+    image: { metadataVersion: Number.MAX_SAFE_INTEGER, brokers: new Map([[2, { directories: registered }]]) },
     logManager: {
       directoryIds: new Map([['/data', OWN_DIRECTORY]]),
       directoryOf: () => '/data',
-      lostLogs: { endOffsetOf: () => 128 },
+      lostLogs: { endOffsetOf: () => undefined, add: (lost: unknown) => isWritable && stored.add(lost).size > 0 },
       clearDataLoss() {},
     },
     assignments: {
@@ -32,13 +33,12 @@ function lostReplica() {
       },
     },
   } as unknown as LostReplicasOptions);
-  replicas.detectLoss(partition, false, true);
-  log.logEndOffset = 128;
   return {
+    isStored: () => stored.has(log),
     mayLead: () => !replicas.blocksLeadership(partition),
-    apply(isr: number[], directory: string) {
+    apply(isr: number[], directory: string, leader = 1) {
       reported = undefined;
-      Object.assign(registration, { isr, directories: [OWN_DIRECTORY, directory] });
+      Object.assign(registration, { leader, isr, directories: [OWN_DIRECTORY, directory] });
       replicas.advanceRecovery(partition);
       return reported;
     },
@@ -46,15 +46,25 @@ function lostReplica() {
 }
 
 test.each([0, 1, 2])('a lost replica recovers after it has missed its time outside the ISR %i times', (missed) => {
-  const { apply, mayLead } = lostReplica();
-  expect(apply([1, 2], OWN_DIRECTORY)).toBe(LOST_DIRECTORY);
+  const { apply, mayLead, isStored } = lostReplica();
   for (let i = 0; i < missed; i++) {
     // The controller has removed it, and the leader has added it again. One metadata update has both changes.
     expect(apply([1, 2], LOST_DIRECTORY)).toBe(OWN_DIRECTORY);
+    expect(isStored()).toBe(true);
     expect(apply([1, 2], OWN_DIRECTORY)).toBe(LOST_DIRECTORY);
   }
   expect(apply([1], LOST_DIRECTORY)).toBeUndefined();
   expect(mayLead()).toBe(false);
   apply([1, 2], LOST_DIRECTORY);
   expect(mayLead()).toBe(true);
+});
+
+test.each([
+  { reason: 'its loss cannot be stored', options: { isWritable: false }, leader: 1 },
+  { reason: 'the controller would leave it in the ISR', options: { registered: [] }, leader: 1 },
+  { reason: 'it is the leader', options: {}, leader: 2 },
+  { reason: 'there is no leader', options: {}, leader: -1 },
+])('a replica stays marked as lost when $reason', ({ options, leader }) => {
+  const { apply, mayLead } = lostReplica(options);
+  expect([apply([1, 2], LOST_DIRECTORY, leader), mayLead()]).toEqual([undefined, false]);
 });
