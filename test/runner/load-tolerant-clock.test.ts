@@ -29,6 +29,20 @@ test('the work of other threads does not let the time run faster', () => {
   expect(clock.monotonicMs()).toBe(100);
 });
 
+test('the time does not stand still after a stall, so a test that skips exactly to a limit has reached it', () => {
+  const real = new ManualClock(0);
+  const clock = loadTolerantClock(real, () => 0);
+  real.advance(9.1);
+  let previousMs = clock.monotonicMs();
+  // The second reading finds that the process has not run since the start.
+  for (let readings = 0; readings < 20; readings++) {
+    real.advance(1);
+    const nowMs = clock.monotonicMs();
+    expect(nowMs + 15_000 - previousMs).toBeGreaterThan(15_000);
+    previousMs = nowMs;
+  }
+});
+
 function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -7,6 +7,8 @@ const { cpuUsage } = process;
 
 /** Reading the CPU time costs a system call, and the broker reads its clock many times for each request. */
 const SAMPLE_MS = 10;
+/** The clock slows down to make up for a stall, but never stops: with a time that stands still, `t + n - t` can round to less than `n`. */
+const MIN_RATE = 0.001;
 
 function idleAndCpuMs(): number {
   const { user, system } = cpuUsage();
@@ -23,6 +25,7 @@ export function loadTolerantClock(real: Clock, usedMs: () => number = idleAndCpu
   let sampledProcessMs = usedMs();
   let stalledMs = 0;
   let latestMs = sampledAtMs;
+  let latestRealMs = sampledAtMs;
 
   const monotonicMs = (): number => {
     const realMs = real.monotonicMs();
@@ -33,7 +36,8 @@ export function loadTolerantClock(real: Clock, usedMs: () => number = idleAndCpu
       sampledAtMs = realMs;
       sampledProcessMs = processMs;
     }
-    latestMs = Math.max(latestMs, realMs - stalledMs);
+    latestMs = Math.max(latestMs + (realMs - latestRealMs) * MIN_RATE, realMs - stalledMs);
+    latestRealMs = realMs;
     return latestMs;
   };
 
