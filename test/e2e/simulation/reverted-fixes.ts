@@ -98,8 +98,8 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a lost marker is chosen by timestamps although the clock was set back',
     file: LOST_MARKERS,
-    from: ' && !wasClockSetBack(history, log, open);',
-    to: ';',
+    from: 'if (wasClockSetBack(history, log, open))',
+    to: 'if (false)',
   },
   // 6893af36d
   {
@@ -208,26 +208,24 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'an interrupted commit is aborted after the clock was set back',
     file: LOST_MARKERS,
-    from: `!wasClockSetBack(history, log, open);
-    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
-    const markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
-    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));`,
-    to: `!candidates.some(({ record }, i) => record.updateTimeMs < (candidates[i - 1]?.record.updateTimeMs ?? 0));
-    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
-    const markerMs = needsMarker ? previousMarkerMs(log, { ...open, producerEpoch: -1 }) : undefined;
-    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, { producerEpoch: Infinity }, markerMs));`,
+    from: `previousMarkerMs(log, open) : undefined;
+    if (wasClockSetBack(history, log, open))`,
+    to: `previousMarkerMs(log, { ...open, producerEpoch: -1 }) : undefined;
+    const isSetBack = candidates.some(({ record }, i) => record.updateTimeMs < (candidates[i - 1]?.record.updateTimeMs ?? 0));
+    if (!isSetBack) candidates = candidates.filter((past) => !hasEndedBefore(past, { producerEpoch: Infinity }, markerMs));
+    else`,
   },
   // 27030bcfc
   {
     name: 'a lost marker stays unknown because the clock was set back before its epoch',
     file: LOST_MARKERS,
-    from: '!wasClockSetBack(history, log, open);',
-    to: `!candidates.some((past) => {
+    from: 'if (wasClockSetBack(history, log, open))',
+    to: `if (candidates.some((past) => {
       const times = history.transactions
         .slice(0, history.transactions.indexOf(past) + 1)
         .flatMap(({ record, completeTimeMs }) => [record.startTimeMs, record.updateTimeMs, completeTimeMs ?? record.updateTimeMs]);
       return times.some((timeMs, i) => i >= times.length - 3 && timeMs < Math.max(...times.slice(0, i)));
-    });`,
+    }))`,
   },
   // 7d7dbefe4; disk errors were guarded against before.
   {
@@ -733,5 +731,11 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     file: `${LOG}/log-manager.ts`,
     from: 'directory.correctLogStartOffsets()',
     to: 'undefined',
+  },
+  {
+    name: 'a torn write ends an open transaction after the clock was set back',
+    file: LOST_MARKERS,
+    from: 'wroteMarkerAt(past, open, markerMs))',
+    to: 'false)',
   },
 ];

@@ -71,10 +71,13 @@ export class LostMarkers {
     // If the log is corrupt after its start, the open range may consist of several transactions.
     const isUncorrupted = !log.corruptions.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
-    const hasReliableTimestamps = this.#hasSharedClock && !wasClockSetBack(history, log, open);
-    const needsMarker = isUncorrupted && hasReliableTimestamps && candidates.some(({ record }) => isPrepared(record));
-    const markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
-    if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));
+    const needsMarker = isUncorrupted && this.#hasSharedClock && candidates.some(({ record }) => isPrepared(record));
+    let markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
+    if (wasClockSetBack(history, log, open)) {
+      // The times do not order the transactions then, but the marker's time still shows which one wrote it.
+      candidates = candidates.slice(candidates.findIndex((past) => wroteMarkerAt(past, open, markerMs)) + 1);
+      markerMs = undefined;
+    } else candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));
     const [first] = candidates;
     if (isUncorrupted && first?.isComplete === true && isPrepared(first.record)) {
       if (isCertainMatch(first, open, history, markerMs)) return first.record;
@@ -206,10 +209,18 @@ function wasClockSetBack({ transactions }: TransactionHistory, log: PartitionLog
 }
 
 /** @param markerMs the time of the producer's last marker before the open transaction */
-function hasEndedBefore({ record }: PastTransaction, open: OngoingTransaction, markerMs: number): boolean {
+function hasEndedBefore({ record }: PastTransaction, open: OngoingTransaction, markerMs = -Infinity): boolean {
   // Its marker would have fenced the open transaction, whatever the clock says.
   if (record.producerEpoch > open.producerEpoch) return false;
   return isPrepared(record) && record.startTimeMs < markerMs && record.updateTimeMs <= markerMs;
+}
+
+/** True when the time of the producer's last marker is between the Prepare and Complete records of a transaction. */
+function wroteMarkerAt(past: PastTransaction, open: OngoingTransaction, markerMs = -Infinity): boolean {
+  const { record, completeTimeMs = -Infinity } = past;
+  // The marker of the transaction before it can have the time at which this one started.
+  if (record.producerEpoch > open.producerEpoch || record.startTimeMs === markerMs) return false;
+  return isPrepared(record) && record.updateTimeMs <= markerMs && markerMs <= completeTimeMs;
 }
 
 /** True when the first candidate must be the open transaction. */

@@ -128,6 +128,77 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.findings()).toEqual([]);
   });
 
+  describe.each(['before the commit', 'after the commit'])('the clock was set back %s', (when) => {
+    /** Writes `commit1` and `commit2`, and sets the clock back in the second transaction or after it. */
+    async function commitTwice() {
+      const { it, nowMs } = await startAhead();
+      let timeMs = Date.now() + 60_000;
+      nowMs.mockImplementation(() => ++timeMs);
+      const producer = await transact(it, 'commit1');
+      await producer.write('t', 'commit2');
+      if (when === 'before the commit') timeMs -= 30_000;
+      await producer.end(true);
+      await producer.raw.untilMarkersWritten();
+      if (when === 'after the commit') timeMs -= 30_000;
+      return { it, producer };
+    }
+
+    /** Kills the broker in the middle of a write, before a checkpoint covers the markers. */
+    const tear = (it: CorruptibleBroker, damage = () => {}) =>
+      it.restart('kill', () => {
+        damage();
+        const path = it.files('t-0').at(-1) ?? '';
+        appendFileSync(path, readFileSync(path).subarray(0, 30));
+        rmSync(it.path('replication-offset-checkpoint'), { force: true });
+      });
+
+    test('a torn write leaves the open transaction to its coordinator', async () => {
+      const { it, producer } = await commitTwice();
+      await producer.write('t', 'open');
+      await tear(it);
+      await producer.end(true);
+      expect(await it.read('t')).toEqual({ values: ['commit1', 'commit2', 'open'], errors: new Map() });
+    });
+
+    test('a transaction whose marker is lost does not get the outcome of the open one', async () => {
+      const { it, producer } = await commitTwice();
+      await producer.write('t', 'abort');
+      await producer.end(false);
+      await producer.write('t', 'open');
+      await tear(it, () => it.corrupt('cut', 't-0', -2));
+      await producer.end(true);
+      const { values, errors } = await it.read('t');
+      expect([values, errors.get(4)]).toEqual([['commit1', 'commit2'], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
+    });
+  });
+
+  test.each([
+    ['before', -10],
+    ['at', 0],
+    ['after', 10],
+  ])('a transaction that ran %s the time of a marker of another epoch did not write it', async (_when, shiftMs) => {
+    const { it, nowMs } = await startAhead();
+    const markerMs = Date.now() + 60_000;
+    nowMs.mockReturnValue(markerMs);
+    const { raw, write, end } = await transact(it);
+    await write('t', 'abort');
+    await raw.end(false, 5);
+    await raw.untilMarkersWritten();
+    nowMs.mockReturnValue(markerMs + shiftMs);
+    await write('t', 'abort');
+    await end(false);
+    await raw.untilMarkersWritten();
+    nowMs.mockReturnValue(markerMs - 1000);
+    await write('t', 'open');
+    await it.restart('kill', () => {
+      it.corrupt('cut', 't-0', -2);
+      appendFileSync(it.files('t-0')[0] ?? '', Buffer.alloc(5, 1));
+      rmSync(it.path('replication-offset-checkpoint'), { force: true });
+    });
+    await end(true);
+    expect((await it.read('t')).values).toEqual([]);
+  });
+
   test('a marker is written again when all records of its transaction have the same timestamp', async () => {
     const { it, nowMs } = await startAhead();
     nowMs.mockReturnValue(Date.now() + 60_000);
