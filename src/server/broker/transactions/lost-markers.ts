@@ -74,8 +74,7 @@ export class LostMarkers {
     const needsMarker = isUncorrupted && this.#hasSharedClock && candidates.some(({ record }) => isPrepared(record));
     let markerMs = needsMarker ? previousMarkerMs(log, open) : undefined;
     if (wasClockSetBack(history, log, open)) {
-      // The times do not order the transactions then, but the marker's time still shows which one wrote it.
-      candidates = candidates.slice(candidates.findIndex((past) => wroteMarkerAt(past, open, markerMs)) + 1);
+      candidates = candidates.slice(indexOfMarkerWriter(candidates, open, history, markerMs) + 1);
       markerMs = undefined;
     } else candidates = candidates.filter((past) => !hasEndedBefore(past, open, markerMs));
     const [first] = candidates;
@@ -215,27 +214,46 @@ function hasEndedBefore({ record }: PastTransaction, open: OngoingTransaction, m
   return isPrepared(record) && record.startTimeMs < markerMs && record.updateTimeMs <= markerMs;
 }
 
-/** True when the time of the producer's last marker is between the Prepare and Complete records of a transaction. */
-function wroteMarkerAt(past: PastTransaction, open: OngoingTransaction, markerMs = -Infinity): boolean {
-  const { record, completeTimeMs = -Infinity } = past;
-  // The marker of the transaction before it can have the time at which this one started.
-  if (record.producerEpoch > open.producerEpoch || record.startTimeMs === markerMs) return false;
-  return isPrepared(record) && record.updateTimeMs <= markerMs && markerMs <= completeTimeMs;
+/**
+ * The first transaction that was writing its markers at the time of the producer's last one; -1 when that proves nothing. After the clock
+ * was set back, a later one may match too, but that one may have lost its own marker.
+ */
+function indexOfMarkerWriter(
+  candidates: readonly PastTransaction[],
+  open: OngoingTransaction,
+  history: TransactionHistory,
+  markerMs = -Infinity,
+): number {
+  if (!reachesBackTo(history, open.producerEpoch, markerMs)) return -1;
+  const index = candidates.findIndex(
+    ({ record, completeTimeMs = -Infinity }) =>
+      isPrepared(record) && record.updateTimeMs <= markerMs && markerMs <= completeTimeMs,
+  );
+  const record = candidates[index]?.record;
+  // A marker of a later epoch would have fenced the open transaction. One at the start may belong to the transaction before.
+  return record?.producerEpoch === open.producerEpoch && record.startTimeMs !== markerMs ? index : -1;
+}
+
+/** True when the history has no gap since the start of an epoch, or since before a marker. */
+function reachesBackTo({ contiguousFrom }: TransactionHistory, producerEpoch: number, markerMs = -Infinity): boolean {
+  if (contiguousFrom === undefined) return false;
+  return (
+    contiguousFrom.producerEpoch < producerEpoch ||
+    (contiguousFrom.producerEpoch === producerEpoch && contiguousFrom.state === 'Empty') ||
+    contiguousFrom.updateTimeMs < markerMs
+  );
 }
 
 /** True when the first candidate must be the open transaction. */
 function isCertainMatch(
   { record, producerEpoch }: PastTransaction,
   open: OngoingTransaction,
-  { contiguousFrom }: TransactionHistory,
+  history: TransactionHistory,
   markerMs: number | undefined,
 ): boolean {
-  if (contiguousFrom === undefined || producerEpoch === undefined) return false;
-  const hasWholeEpoch =
-    contiguousFrom.producerEpoch < producerEpoch ||
-    (contiguousFrom.producerEpoch === producerEpoch && contiguousFrom.state === 'Empty');
-  if (hasWholeEpoch && record.transactionVersion >= FIRST_LEVEL_WITH_EPOCH_BUMP) return true;
+  if (producerEpoch === undefined) return false;
+  if (reachesBackTo(history, producerEpoch) && record.transactionVersion >= FIRST_LEVEL_WITH_EPOCH_BUMP) return true;
   if (markerMs === undefined || record.updateTimeMs <= markerMs || record.updateTimeMs < open.lastTimestamp)
     return false;
-  return hasWholeEpoch || contiguousFrom.updateTimeMs < markerMs;
+  return reachesBackTo(history, producerEpoch, markerMs);
 }

@@ -31,6 +31,70 @@ function killBeforeMarker(it: CorruptibleBroker): Promise<void> {
   });
 }
 
+/** Kills the broker in the middle of a write, before a checkpoint covers the markers. The batches of `t` from `cutIndex` on are lost. */
+function tear(it: CorruptibleBroker, cutIndex?: number): Promise<void> {
+  return it.restart('kill', () => {
+    if (cutIndex !== undefined) it.corrupt('cut', 't-0', cutIndex);
+    const path = it.files('t-0').at(-1) ?? '';
+    appendFileSync(path, readFileSync(path).subarray(0, 30));
+    rmSync(it.path('replication-offset-checkpoint'), { force: true });
+  });
+}
+
+describe('a clock that shows the time of a marker again', () => {
+  /** `run` writes a value at one time, and ends its transaction at another. The value names the outcome. */
+  async function start(version: number) {
+    const { it, nowMs } = await startAhead();
+    const baseMs = Date.now() + 60_000;
+    const { raw, write, end } = await it.producer('x', version);
+    const run = async (value: string, startMs: number, endMs?: number): Promise<void> => {
+      nowMs.mockReturnValue(baseMs + startMs);
+      await write('t', value);
+      if (endMs === undefined) return;
+      nowMs.mockReturnValue(baseMs + endMs);
+      await end(value.startsWith('commit'));
+      await raw.untilMarkersWritten();
+    };
+    return { it, run, end };
+  }
+
+  test.each([
+    { writer: 'is known', startMs: 0, isCompacted: false },
+    { writer: 'ran within one millisecond', startMs: 10, isCompacted: false },
+    { writer: 'is compacted away', startMs: 0, isCompacted: true },
+  ])('does not give that marker to a later transaction, if its writer $writer', async ({ startMs, isCompacted }) => {
+    const { it, run, end } = await start(1);
+    await run('commit1', startMs, 10);
+    await run('abort', isCompacted ? 20 : 5);
+    if (isCompacted) await it.broker.compact('__transaction_state');
+    await run('abort', 10, 10);
+    await run('open', 11);
+    await tear(it, -2);
+    await end(true);
+    const { values, errors } = await it.read('t');
+    expect([values, errors.get(2)]).toEqual([['commit1'], 'CORRUPT_MESSAGE']);
+  });
+
+  test('does not keep a lost marker with KIP-890 from being written again', async () => {
+    const { it, run } = await start(2);
+    await run('commit1', 0, 10);
+    await run('commit2', 5, 10);
+    await tear(it, -1);
+    expect(await it.read('t')).toEqual({ values: ['commit1', 'commit2'], errors: new Map() });
+  });
+
+  test.each([false, true])('finds a writer whose commit took no time (compacted: %s)', async (isCompacted) => {
+    const { it, run, end } = await start(1);
+    await run('commit1', 0);
+    if (isCompacted) await it.broker.compact('__transaction_state');
+    await run('commit2', 10, 10);
+    await run('open', -30_000);
+    await tear(it);
+    await end(true);
+    expect(await it.read('t')).toEqual({ values: ['commit1', 'commit2', 'open'], errors: new Map() });
+  });
+});
+
 describe.each([1, 2])('transaction.version %i', (version) => {
   /** Starts a producer, and writes one transaction for each value. The value names its outcome. */
   async function transact(it: CorruptibleBroker, ...values: string[]) {
@@ -143,15 +207,6 @@ describe.each([1, 2])('transaction.version %i', (version) => {
       return { it, producer };
     }
 
-    /** Kills the broker in the middle of a write, before a checkpoint covers the markers. */
-    const tear = (it: CorruptibleBroker, damage = () => {}) =>
-      it.restart('kill', () => {
-        damage();
-        const path = it.files('t-0').at(-1) ?? '';
-        appendFileSync(path, readFileSync(path).subarray(0, 30));
-        rmSync(it.path('replication-offset-checkpoint'), { force: true });
-      });
-
     test('a torn write leaves the open transaction to its coordinator', async () => {
       const { it, producer } = await commitTwice();
       await producer.write('t', 'open');
@@ -165,7 +220,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
       await producer.write('t', 'abort');
       await producer.end(false);
       await producer.write('t', 'open');
-      await tear(it, () => it.corrupt('cut', 't-0', -2));
+      await tear(it, -2);
       await producer.end(true);
       const { values, errors } = await it.read('t');
       expect([values, errors.get(4)]).toEqual([['commit1', 'commit2'], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
@@ -190,11 +245,7 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     await raw.untilMarkersWritten();
     nowMs.mockReturnValue(markerMs - 1000);
     await write('t', 'open');
-    await it.restart('kill', () => {
-      it.corrupt('cut', 't-0', -2);
-      appendFileSync(it.files('t-0')[0] ?? '', Buffer.alloc(5, 1));
-      rmSync(it.path('replication-offset-checkpoint'), { force: true });
-    });
+    await tear(it, -2);
     await end(true);
     expect((await it.read('t')).values).toEqual([]);
   });
