@@ -213,7 +213,7 @@ export const REVERTED_FIXES: readonly Mutation[] = [
     to: `previousMarkerMs(log, { ...open, producerEpoch: -1 }) : undefined;
     const isSetBack = candidates.some(({ record }, i) => record.updateTimeMs < (candidates[i - 1]?.record.updateTimeMs ?? 0));
     if (!isSetBack) candidates = candidates.filter((past) => !hasEndedBefore(past, { producerEpoch: Infinity }, markerMs));
-    else`,
+    if (isSetBack)`,
   },
   // 27030bcfc
   {
@@ -735,7 +735,15 @@ export const REVERTED_FIXES: readonly Mutation[] = [
   {
     name: 'a torn write ends an open transaction after the clock was set back',
     file: LOST_MARKERS,
-    from: 'wroteMarkerAt(past, open, markerMs))',
-    to: 'false)',
+    from: 'indexOfMarkerWriter(candidates, open, history, markerMs) + 1',
+    to: '0',
+    test: { file: 'test/server/broker/storage/lost-markers.test.ts', name: 'a clock that shows' },
+  },
+  {
+    name: 'only the time index confirms the end of a merged segment',
+    file: `${LOG}/cleaning/cleaned-segment.ts`,
+    from: 'lastOffset > segment.offsetIndex.lastOffset',
+    to: 'false',
+    test: { file: 'test/server/log/refreshed-backup.test.ts', name: 'the other index' },
   },
 ];

@@ -592,7 +592,35 @@ test('a gap that ends at the offset of the cleaner moves nothing aside', () => {
   expect(broker.log.segmentBaseOffsets).toEqual([0, 2, 4]);
 });
 
+test.each([
+  { lost: '.timeindex', first: 'a=1', contents: ['3:4'] },
+  { lost: '.timeindex', first: 'b=1 a=1', contents: ['0:1', '4:4'] },
+  { lost: '.index', first: 'a=1', contents: ['3:4'] },
+])('the other index confirms the end of a merged segment without its $lost: $contents', ({ lost, first, contents }) => {
+  const broker = new Broker(COMPACT);
+  for (const old of [first, 'a=2', 'a=3']) {
+    broker.add(old);
+    if (old !== 'a=3') broker.log.roll();
+  }
+  const refresh = broker.backUp();
+  broker.add('a=4');
+  broker.compact();
+  broker.manager.close(1);
+  refresh();
+  broker.disk.remove(pathOf(0, lost));
+  for (let starts = 0; starts < 2; starts++) {
+    broker.start();
+    expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
+    broker.manager.close(1);
+  }
+});
+
 describe('a merged segment without indexes, whose last batch is newer than the backup', () => {
+  function emptyIndexes({ disk }: Broker): void {
+    disk.writeFileAtomically(pathOf(0, '.index'), '');
+    disk.remove(pathOf(0, '.timeindex'));
+  }
+
   function restore(records: string, epoch: number, { hasEmptySegment = false, hasEpochs = true } = {}): Broker {
     const broker = new Broker(COMPACT);
     for (const old of ['a=1', 'a=2', 'a=3']) {
@@ -606,7 +634,7 @@ describe('a merged segment without indexes, whose last batch is newer than the b
     expect(broker.log.segmentBaseOffsets).toHaveLength(2);
     broker.manager.close(1);
     refresh();
-    broker.disk.remove(pathOf(0, '.timeindex'));
+    emptyIndexes(broker);
     if (!hasEpochs) broker.disk.remove('/data/t-0/leader-epoch-checkpoint');
     if (hasEmptySegment)
       for (const suffix of ['.log', '.timeindex']) broker.disk.writeFileAtomically(pathOf(1, suffix), '');
@@ -635,7 +663,7 @@ describe('a merged segment without indexes, whose last batch is newer than the b
     broker.compact();
     broker.manager.close(1);
     refresh();
-    broker.disk.remove(pathOf(0, '.timeindex'));
+    emptyIndexes(broker);
     broker.start();
     expect([contentsOf(broker.log), broker.log.corruptions]).toEqual([contents, []]);
   });

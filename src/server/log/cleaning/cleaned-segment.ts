@@ -65,7 +65,8 @@ export class CleanedSegmentWriter {
   }
 
   flush(): void {
-    if (this.#bytes === 0) return;
+    const last = this.#chunks.at(-1);
+    if (last === undefined) return;
     const segment = this.#segment;
     let position = segment.sizeBytes;
     segment.append(this.#chunks, this.#bytes);
@@ -76,6 +77,9 @@ export class CleanedSegmentWriter {
       segment.index(batch.lastOffset(chunk, 0), maxTimestamp, position, chunk.length, this.#indexIntervalBytes);
       position += chunk.length;
     }
+    // The CRC does not cover a batch's offset. With this entry, a start can tell a merged segment from a damaged one (leftover-segments.ts).
+    const lastOffset = batch.lastOffset(last, 0);
+    if (lastOffset > segment.offsetIndex.lastOffset) segment.offsetIndex.append(lastOffset, position - last.length);
     this.#chunks = [];
     this.#bytes = 0;
   }
