@@ -41,7 +41,7 @@ const TABLE = {
     affectedClients: 'programs that read records or offsets right after they commit a transaction',
   },
   'large-commit': {
-    here: 'accepts an OffsetCommit that is larger than `message.max.bytes`, and stores it in parts',
+    here: 'accepts an OffsetCommit that is larger than `message.max.bytes`, and stores it in parts; rejects such a TxnOffsetCommit with INVALID_COMMIT_OFFSET_SIZE',
     kafka: 'answers UNKNOWN_SERVER_ERROR',
     affectedClients: 'consumers with about 10,000 partitions, or with long metadata',
   },

@@ -18,12 +18,13 @@ export function coordinatorError(error: KafkaError): KafkaError {
   }
 }
 
-/** The error code for an OffsetCommit. Its clients have an error of their own for records that are too large. */
-export function commitErrorCode(error: KafkaError): number {
-  return TOO_LARGE.has(error.errorName) ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE : coordinatorErrorCode(error);
+/** The error code for an offset commit. Its clients have an error for records that are too large, which Kafka 4 does not send. */
+export function commitErrorCode(error: KafkaError, isLenient: boolean): number {
+  if (isLenient && TOO_LARGE.has(error.errorName)) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
+  return coordinatorErrorCode(error);
 }
 
-/** The error code for requests other than OffsetCommit; 0 when there is no error. See {@link coordinatorError}. */
+/** The error code for requests other than offset commits; 0 when there is no error. See {@link coordinatorError}. */
 export function coordinatorErrorCode(error: KafkaError | undefined): number {
   return error === undefined ? 0 : errorCodeOf(coordinatorError(error));
 }

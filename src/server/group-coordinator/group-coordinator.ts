@@ -276,7 +276,7 @@ export class GroupCoordinator {
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {
         if (error !== undefined) {
-          respond(fail(splitsLargeCommits ? commitErrorCode(error) : coordinatorErrorCode(error)));
+          respond(fail(commitErrorCode(error, splitsLargeCommits)));
           return;
         }
         if (splitsLargeCommits && minBatchBytes(records) > messageMaxBytes) onSplit?.();

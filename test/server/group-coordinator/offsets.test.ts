@@ -219,6 +219,17 @@ test('errors of the log and a timeout of the replicas give the same errors as in
   expect(fetched(harness)?.committedOffset).toBe(-1);
 });
 
+test.each([
+  { splitsLargeCommits: true, errorCode: ErrorCode.INVALID_COMMIT_OFFSET_SIZE },
+  { splitsLargeCommits: false, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR },
+])('a commit that is too large gets the same error in a transaction: %o', ({ splitsLargeCommits, errorCode }) => {
+  const harness = new GroupHarness({ splitsLargeCommits }).load();
+  harness.appendError = new KafkaError('MESSAGE_TOO_LARGE');
+  const producer = { transactionalId: 't', producerId: 1, producerEpoch: 0 };
+  const { topics } = harness.commitInTransaction(5, { ...commitRequest(1), ...producer }).now();
+  expect([commit(harness, 1), topics[0]?.partitions[0]?.errorCode]).toEqual([errorCode, errorCode]);
+});
+
 /** Commits offsets of a thousand partitions; the test itself must confirm the records. */
 function commitWide(harness: GroupHarness) {
   harness.topics.set('wide', { id: `${'w'.repeat(21)}A`, partitions: 1000 });

@@ -6,7 +6,7 @@ import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponseInput,
 } from '../../../common/protocol/messages/28-txn-offset-commit.ts';
-import { coordinatorErrorCode } from '../../coordinator-common/errors.ts';
+import { commitErrorCode, coordinatorErrorCode } from '../../coordinator-common/errors.ts';
 import type { CoordinatorRuntime } from '../../coordinator-common/runtime.ts';
 import type { CoordinatorReply, CoordinatorState, VerifiedProducer } from '../../coordinator-common/types.ts';
 import type { ShardContext } from '../shard-context.ts';
@@ -63,7 +63,7 @@ export function commitInTransaction(
     const result = commitOffsets(shard, commit, apiVersion);
     shard.write({ records: result.records, transaction }, (error) => {
       if (error !== undefined) {
-        respond(fail(coordinatorErrorCode(error)));
+        respond(fail(commitErrorCode(error, shard.config.splitsLargeCommits)));
         return;
       }
       for (const { name, topicId, partitions } of result.topics) responseBuilder.add(name, topicId, partitions);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ErrorCode } from '../../../../../src/common/protocol/error-codes.ts';
 import type { MetadataResponse } from '../../../../../src/common/protocol/messages/03-metadata.ts';
 import { createKafka, DEFAULT_FETCH_WAIT } from '../../../../support/kafkajs.ts';
-import { stableOffset } from '../../../../support/raw-transactions.ts';
+import { RawProducer, stableOffset } from '../../../../support/raw-transactions.ts';
 import {
   type BrokerPair,
   expectSameRecording,
@@ -74,6 +74,9 @@ export function leniencyAnswers(pair: BrokerPair): void {
         'the commit',
         await sendRawRequest(bootstrap, [8, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics }]),
       );
+      const producer = await RawProducer.start(bootstrap, name);
+      note('the commit in a transaction', await producer.commitOffset(name, name, 1, 5, { topics }));
+      await producer.end(false);
       note('the offset', await stableOffset(bootstrap, name, name));
     }));
 }
