@@ -230,7 +230,8 @@ function indexOfMarkerWriter(
       isPrepared(record) && record.updateTimeMs <= markerMs && markerMs <= completeTimeMs,
   );
   const record = candidates[index]?.record;
-  // A marker of a later epoch would have fenced the open transaction. One at the start may belong to the transaction before.
+  // A marker of a later epoch would have fenced the open transaction. A marker with the time at which this transaction started may
+  // belong to the previous one.
   return record?.producerEpoch === open.producerEpoch && record.startTimeMs !== markerMs ? index : -1;
 }
 

@@ -100,9 +100,9 @@ describe.each([1, 2])('transaction.version %i', (version) => {
   async function transact(it: CorruptibleBroker, ...values: string[]) {
     const producer = await it.producer('x', version);
     for (const value of values) {
-      const startMs = Date.now();
       await producer.write('t', value);
-      await until('the transaction has its own timestamp', () => Date.now() > startMs);
+      const writtenMs = Date.now();
+      await until('the transaction has its own timestamp', () => Date.now() > writtenMs);
       if (value !== 'open') await producer.end(value.startsWith('commit'));
     }
     return producer;
@@ -143,9 +143,9 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     const it = await CorruptibleBroker.start(['t']);
     const producer = await it.producer('x', version);
     for (const values of [['a', 'b'], ['c'], ['open']]) {
-      const startMs = Date.now();
       for (const value of values) await producer.write('t', value);
-      await until('the transaction has its own timestamp', () => Date.now() > startMs);
+      const writtenMs = Date.now();
+      await until('the transaction has its own timestamp', () => Date.now() > writtenMs);
       if (values[0] !== 'open') await producer.end(true);
     }
     await it.restart('kill', () => it.corrupt('cut', 't-0', 4));
