@@ -615,6 +615,42 @@ test.each([
   }
 });
 
+test.each([false, true])('an index does not confirm an offset that it contradicts (time index: %s)', (hasTimeIndex) => {
+  const broker = new Broker(COMPACT);
+  for (const old of ['a=1', 'a=2', 'a=3']) {
+    broker.add(old);
+    if (old !== 'a=3') broker.log.roll();
+  }
+  const refresh = broker.backUp();
+  broker.add('a=4');
+  broker.compact();
+  broker.add('x=1 y=2');
+  broker.log.roll();
+  broker.add('z=3');
+  broker.kill();
+  refresh();
+  if (!hasTimeIndex) broker.disk.remove(pathOf(0, '.timeindex'));
+  broker.disk.flipBit(pathOf(0), 7, 3);
+  broker.start();
+  expect(() => contentsOf(broker.log)).toThrow('The record at offset 0 is damaged');
+  expect(contentsOf(broker.log, 4)).toEqual(['4:1', '5:2', '6:3']);
+});
+
+test.each([1, 4096])('the cleaner indexes the last batch once, index.interval.bytes %i', (indexIntervalBytes) => {
+  const broker = new Broker({ ...COMPACT, indexIntervalBytes });
+  broker.add('a=1 b=1');
+  copyBatch(broker, 2, 0, '1', '2');
+  broker.add('a=2');
+  copyBatch(broker, 5, 0, '3', '4');
+  broker.log.roll();
+  broker.add('c=1');
+  broker.manager.cleaner.cleanNow(broker.log);
+  const index = broker.disk.readFile(pathOf(0, '.index'));
+  const [, second, third] = batchesIn(broker.disk.readFile(pathOf(0)));
+  const numbers = Array.from({ length: index.length / 4 }, (_, i) => index.readInt32BE(4 * i));
+  expect(numbers).toEqual([...(indexIntervalBytes === 1 ? [4, second] : []), 6, third]);
+});
+
 describe('a merged segment without indexes, whose last batch is newer than the backup', () => {
   function emptyIndexes({ disk }: Broker): void {
     disk.writeFileAtomically(pathOf(0, '.index'), '');

@@ -77,7 +77,8 @@ export class CleanedSegmentWriter {
       segment.index(batch.lastOffset(chunk, 0), maxTimestamp, position, chunk.length, this.#indexIntervalBytes);
       position += chunk.length;
     }
-    // The CRC does not cover a batch's offset. With this entry, a start can tell a merged segment from a damaged one (leftover-segments.ts).
+    // Any flush may be the last. The CRC does not cover a batch's offset, so a start needs this entry to tell a merged segment from a
+    // damaged one (leftover-segments.ts).
     const lastOffset = batch.lastOffset(last, 0);
     if (lastOffset > segment.offsetIndex.lastOffset) segment.offsetIndex.append(lastOffset, position - last.length);
     this.#chunks = [];

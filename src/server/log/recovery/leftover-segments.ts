@@ -33,8 +33,11 @@ export function findMergedSegments(
       continue;
     const covered = segments.filter(({ baseOffset }) => baseOffset >= nextOffset && baseOffset <= last.lastOffset);
     // The CRC does not cover the base offset, so an index, a copy, the leader epochs or the batch before it must confirm it.
-    const indexedOffset = Math.max(segment.offsetIndex.lastOffset, segment.timeIndex.lastOffset);
-    const isIndexed = indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
+    const { offsetIndex, timeIndex } = segment;
+    const indexedOffset = Math.max(offsetIndex.lastOffset, timeIndex.lastOffset);
+    const hasOwnEntry = offsetIndex.entries.count > 0 && offsetIndex.lastPosition === last.position;
+    const isContradicted = hasOwnEntry && offsetIndex.lastOffset !== last.lastOffset;
+    const isIndexed = !isContradicted && indexedOffset >= nextOffset && indexedOffset <= last.lastOffset;
     const [copy] = covered.slice(-1).map((other) => other.findBatch(last.lastOffset, 'full'));
     const isCopied = copy !== undefined && attempt(() => isSameBatch(segment, last, copy)) === true;
     const hidesNoRecords = covered.every((other) => other.sizeBytes === 0 && other.nextSegment !== undefined);

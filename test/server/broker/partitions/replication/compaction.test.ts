@@ -380,7 +380,8 @@ function damage(cluster: CompactedCluster, id: number, offset: number): void {
     .disk(id)
     .open(segment?.path ?? '', 'write')
     .write([Buffer.alloc(MAGIC_AT + 1)], position);
-  segment?.findBatch(log.logEndOffset);
+  // The log notices damage only when it reads it.
+  for (const scanner = segment?.scan(0, 'headers'); scanner?.next(););
 }
 
 test('a damaged replica is not emptied while its leader adds it to the ISR', async () => {
