@@ -37,8 +37,9 @@ async function expectSame(project: Project): Promise<{ docker: Verdict; ottla: V
   const ofOttla = unset(ottla.messages, /(?<=variable )\w+(?= is not set)/g);
   const ofDocker = unset(docker.messages, /\w+(?=\\" variable is not set)/g);
   // Docker reads .env a second time, with the values of the first, and may then warn of variables that change nothing.
-  const isOfSecondReading = (name: string): boolean =>
-    !ofOttla.includes(name) && `${project.files['.env']} ${project.files['more.env']}`.includes(name);
+  // An octal escape can be a part of a name there.
+  const dotenv = `${project.files['.env']} ${project.files['more.env']}`.replaceAll('\\0101', 'A');
+  const isOfSecondReading = (name: string): boolean => !ofOttla.includes(name) && dotenv.includes(name);
   expect(ofOttla, said).toEqual(ofDocker.filter((name) => !isOfSecondReading(name)));
   if (ofDocker.length === 0) expect(warnings.length > 0, said).toBe(docker.messages !== '');
   return { docker, ottla };
@@ -96,6 +97,9 @@ const ACCEPTED: Record<string, Project> = {
   'UTF-16': one(Buffer.from(`\ufeff${USES_A}`.replaceAll('\n', '\r\n'), 'utf16le')),
   'paths and quotes in .env': one(`${KAFKA}    env_file: .env\n`, {
     '.env': `\ufeffA="C:\\Users\\me\\certs"\nB='it\\'s'\nC=#abc\nD="pa\\ss"\nE=pa$word\nF="a" G=b`,
+  }),
+  'a name with an octal escape, in a branch that only the second reading of .env takes': one(USES_A, {
+    '.env': 'A="a${A+$B\\0101}"',
   }),
   'a directory called .env': one(USES_A, { '.env/pyvenv.cfg': '' }),
   'the .env of the working directory, then that of the project': {
