@@ -29,6 +29,8 @@ const POLL_MS = 10;
 const REGISTRY_POLL_MS = 250;
 /** The time for an election. A node that needs longer waits for other nodes. */
 const QUORUM_WAIT_MS = 3000;
+/** A controller that is ready lets a broker register only after its session from before a crash has ended, by default within 9 s. */
+const SESSION_WAIT_MS = 15_000;
 
 /** Opens the log of a broker that starts, and returns its descriptor. */
 export function beginLog(path: string, clock: Clock): number {
@@ -114,16 +116,22 @@ export class DetachedBroker extends Launch<StartupInfo> {
   async waitForState(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'exited' | 'waiting' | 'starting'> {
     const { clock, env } = this.#context;
     let nextCheckMs = clock.monotonicMs() + REGISTRY_POLL_MS;
-    let registeredAtMs: number | undefined;
+    let waitingFromMs: number | undefined;
     const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
       if (this.exitDescription !== undefined) return 'exited';
       if (this.announcement !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
-      if (registeredAtMs !== undefined && nowMs > registeredAtMs + QUORUM_WAIT_MS) return 'waiting';
-      if (registeredAtMs === undefined && nowMs > nextCheckMs) {
+      if (waitingFromMs !== undefined && nowMs > waitingFromMs) return 'waiting';
+      if (waitingFromMs === undefined && nowMs > nextCheckMs) {
         nextCheckMs = nowMs + REGISTRY_POLL_MS;
-        const entry = startedNodes(env).find(({ pid }) => pid === this.pid);
-        if (entry?.isStarting && !isSeeding(entry.clusterId, env)) registeredAtMs = nowMs;
+        const nodes = startedNodes(env);
+        const entry = nodes.find(({ pid }) => pid === this.pid);
+        const hasController = nodes.some(
+          ({ clusterId, roles, isStarting }) =>
+            clusterId === entry?.clusterId && roles.includes('controller') && !isStarting,
+        );
+        if (entry?.isStarting && !isSeeding(entry.clusterId, env))
+          waitingFromMs = nowMs + (hasController ? SESSION_WAIT_MS : QUORUM_WAIT_MS);
       }
       return undefined;
     });

@@ -128,6 +128,13 @@ describe('a start repeats the options', () => {
   ]);
 });
 
+script('a start after a crash waits for the old sessions of the brokers to end', '| classic', [
+  'create',
+  'kill broker 1',
+  'kill, dismiss it',
+  'start with options, server scripts',
+]);
+
 describe('a working node keeps running', () => {
   script('after an invalid edit', 'kraft | alpha shop classic', [
     'create',
