@@ -67,8 +67,8 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
       core.assert(!oldSegments.includes(core.segments.active), 'compaction replaces only sealed segments');
       core.markCompacted();
       core.withStorageErrors('replacing compacted segments', () => {
-        // The first snapshot may have an open transaction whose marker is gone now. A replay would never end it.
-        if (core.hasTransactions) core.deleteProducerSnapshots(oldSegments.slice(0, 1));
+        // The first snapshot does not fit the remaining records. It may have an open transaction whose marker is gone now.
+        core.deleteProducerSnapshots(oldSegments.slice(0, 1));
         core.segments.replace(oldSegments, cleaned, core.config.fileDeleteDelayMs);
         core.deleteProducerSnapshots(oldSegments.slice(1));
       });
